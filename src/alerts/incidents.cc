@@ -8,6 +8,8 @@ namespace panal {
 static constexpr size_t kMaxSeparateAlerts = 3;
 // A problem that ends by itself, such as the first copy of a large volume, must last this many delays.
 static constexpr int kSelfResolvingDelayFactor = 15;
+// The time that a new leader may need to probe the hosts. It matters only with a shorter delay.
+static constexpr Duration kFirstHostProbeTime = 1min;
 
 static std::pair<std::string, std::string> identity_of(const Problem& problem) {
   return {problem.kind.name(), problem.object};
@@ -80,8 +82,12 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
       ProblemExtent& extent = reported[identity_of(problem)];
       extent = std::max(extent, problem.extent);
       // A new leader has not seen the problems of its predecessor's incidents end.
-      if (!reported_.contains(identity_of(problem)))
-        sightings_.try_emplace(identity_of(problem), first_sighting(problem));
+      if (!reported_.contains(identity_of(problem))) {
+        Sighting inherited = first_sighting(problem);
+        if (problem.object.starts_with("node/") && problem.kind != ProblemKind::kNodeDown)
+          inherited.last += std::max(Duration::zero(), kFirstHostProbeTime - input.delay);
+        sightings_.try_emplace(identity_of(problem), inherited);
+      }
       // A node that is down no longer reports its own problems, which does not resolve them.
       const bool is_reported_by_node =
           problem.object.starts_with("node/") || problem.kind.has_check_of(ProblemKind::kContainer);

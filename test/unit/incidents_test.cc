@@ -34,7 +34,7 @@ const Problem kExhaustedDisk = {.kind = ProblemKind::kDiskFull,
 struct IncidentFixture {
   void pass(Duration duration, const std::vector<Problem>& problems) {
     for (const MonoTime end = now + duration; now < end; now += 5s) {
-      IncidentTracker::Changes changes = tracker.step({problems, roaming_nodes, now}, open);
+      IncidentTracker::Changes changes = tracker.step({problems, roaming_nodes, now, delay}, open);
       resolved_count += changes.resolved.size();
       for (const auto& group : changes.opened) {
         Incident& incident = open.emplace_back();
@@ -58,6 +58,7 @@ struct IncidentFixture {
   std::vector<Incident> open;
   std::set<std::string> roaming_nodes;
   MonoTime now{1h};
+  Duration delay = kDefaultAlertDelay;
   std::vector<std::vector<Problem>> sent;
   size_t resolved_count = 0;
 };
@@ -345,6 +346,17 @@ TEST_CASE("incidents: a container's crash loop is one, also for a new leader tha
   alerts.pass(10min, {loop});
   CHECK(alerts.sent.size() == 1);
   CHECK(alerts.resolved_count == 0);
+}
+
+TEST_CASE("incidents: with a short delay, a new leader resolves a host's problem only after its probes") {
+  IncidentFixture alerts;
+  alerts.delay = 10s;
+  alerts.pass(1min, {kExhaustedDisk});
+  alerts.restart();
+  alerts.pass(50s, {});
+  CHECK(alerts.resolved_count == 0);
+  alerts.pass(20s, {});
+  CHECK(alerts.resolved_count == 1);
 }
 
 TEST_CASE("alerts: a held problem opens no incident but keeps one open, and an intended one does neither") {
