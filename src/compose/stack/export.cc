@@ -52,13 +52,15 @@ std::string without_prefix(const std::string& name, const std::string& stack) {
 }
 
 JsonObject export_healthcheck(const HealthConfig& health) {
-  if (health.test == std::vector<std::string>{"NONE"}) return {{"disable", true}};
-  return fields_of({{"test", to_json(health.test)},
-                    {"interval", optional_duration(health.interval)},
-                    {"timeout", optional_duration(health.timeout)},
-                    {"retries", health.retries},
-                    {"start_period", optional_duration(health.start_period)},
-                    {"start_interval", optional_duration(health.start_interval)}});
+  JsonObject out = fields_of({{"test", to_json(health.test)},
+                              {"interval", optional_duration(health.interval)},
+                              {"timeout", optional_duration(health.timeout)},
+                              {"retries", health.retries},
+                              {"start_period", optional_duration(health.start_period)},
+                              {"start_interval", optional_duration(health.start_interval)}});
+  // `disable` would drop the other fields, and that restarts the tasks.
+  if (out.size() == 1 && health.test == std::vector<std::string>{"NONE"}) return {{"disable", true}};
+  return out;
 }
 
 JsonObject export_mount(const Mount& mount) {
@@ -250,6 +252,8 @@ class StackExporter {
     for (Json json : stack_.specs) {
       JsonObject service = export_service(json);
       const ServiceSpec spec = take_service_spec(json);
+      // Docker's client would replace the tasks if an empty section were left out.
+      if (spec.task.log_driver) service.emplace("logging", JsonObject{});
       declare_networks(service);
       const ContainerSpec& container = spec.task.container;
       for (size_t i = 0; i < container.mounts.size(); ++i)

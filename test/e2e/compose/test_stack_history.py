@@ -158,7 +158,8 @@ class RevisionTest(StackCase):
     def test_an_export_deploys_without_a_change(self):
         self.write("pw", "x")
         self.deploy(stack_file("secrets: {pw: {file: ./pw}}\nvolumes: {data: {}}\n",
-                               web=service(fields="secrets: [pw], volumes: ['data:/data'], ports: ['8080:80'], environment: {P: 'a$$b'}")), "--wait").check()
+                               web=service(fields="secrets: [pw], volumes: ['data:/data'], ports: ['8080:80'], environment: {P: 'a$$b'}, "
+                                                  "logging: {}, healthcheck: {test: [NONE], retries: 2}")), "--wait").check()
         before = self.specs(), self.task_ids("shop_web"), self.history()
         exported = self.panal("stack", "export", "shop").check()
         self.assertEqual(exported.err, "")
