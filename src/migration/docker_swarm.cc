@@ -19,6 +19,7 @@ static constexpr Duration kNodeTimeout = 20s;
 static constexpr Duration kScheduleTimeout = 10s;
 // After an election, a node gets no tasks until it has connected again.
 static constexpr Duration kAcceptTimeout = 45s;
+static constexpr Duration kOldTaskTimeout = 2min;
 // An agent reports the tasks that it has lost shortly after it has connected.
 static constexpr Duration kAgentReportTime = 2s;
 
@@ -72,6 +73,7 @@ class SwarmResumption {
 
     // The other services spread over all nodes first.
     await_scheduling();
+    TRYV(retry_until(kOldTaskTimeout, [&] { return check_old_tasks_have_ended(displaced); }));
     std::vector<std::string> waiting;
     std::erase_if(displaced, [&](const auto& service) {
       const auto absent =
@@ -134,6 +136,11 @@ class SwarmResumption {
   }
 
   Result<std::map<std::string, Placement>> find_displaced_services() const {
+    // Until an attempt has activated a node, a task that seems to run may be stopping, or its node may be
+    // off.
+    TRY(const JsonArray nodes, read_list(engine_, "/nodes"));
+    const bool is_first_attempt = std::ranges::none_of(
+        nodes, [](const Json& node) { return string_at(node, {"Spec", "Availability"}) == "active"; });
     std::map<std::string, Placement> displaced;
     for (const Duration delay : {Duration(0s), kAgentReportTime}) {
       if (displaced.size() == placements_.size()) break;
@@ -143,11 +150,25 @@ class SwarmResumption {
       for (const auto& [id, placement] : placements_) {
         const Json* service = find_by_id(services, id);
         // A service whose tasks all run was never stopped, or an earlier attempt has placed it.
-        if (service && running_tasks(*service, tasks).size() < placement.size())
+        if (service && (is_first_attempt || running_tasks(*service, tasks).size() < placement.size()))
           displaced[id] = follow_data(*service, placement);
       }
     }
     return displaced;
+  }
+
+  // A new task must not share its volumes with one that is still stopping.
+  Result<> check_old_tasks_have_ended(const std::map<std::string, Placement>& services) {
+    TRYV(find_absent_nodes());
+    TRY(const JsonArray tasks, read_list(engine_, "/tasks"));
+    for (const Json& task : tasks)
+      if (const std::string node_id = string_at(task, {"NodeID"});
+          services.contains(string_at(task, {"ServiceID"})) &&
+          string_at(task, {"Status", "State"}) == "running" && availability_.contains(node_id) &&
+          !absent_.contains(node_id))
+        return fail(Code::kUnavailable,
+                    "the services with data stay at 0 replicas until task " + id_of(task) + " has stopped");
+    return {};
   }
 
   Result<> scale(const std::string& id, size_t replicas) const {
