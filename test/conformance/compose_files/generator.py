@@ -405,6 +405,8 @@ class ProjectGenerator:
         if not self.is_stack and section in ("secrets", "configs"):
             resource.pop("labels", None)  # Docker Compose cannot merge a list of labels with a map here.
             return {name: value for name, value in resource.items() if name in earlier or name not in ("file", "environment", "content")}
+        if earlier and resource and not self.is_stack:
+            self.avoid_repeated_items(earlier, resource)
         # With several subnets on either side, Docker Compose copies settings from one subnet to another.
         # After an empty list, it drops the override's subnets.
         if earlier and earlier.get("ipam", {}).get("config") == []:
