@@ -124,6 +124,25 @@ TEST_CASE("verdict: a port that the previous release served matters, but not to 
   CHECK(c.verdict() == "working/");
 }
 
+TEST_CASE("verdict: a service with only a route waits for its port once a release has listened") {
+  JudgedCluster c;
+  ServiceSpec spec = c.make_spec("web", 1);
+  spec.task.networks = {{.target = c.add_network("front", "10.0.1.0/24")}};
+  spec.labels["panal.ingress"] = "web.localhost port=3000";
+  const std::string id = c.add_service(spec);
+  c.advance(1min);
+  c.listen({3000}, Uptime::kLong);
+  SUBCASE("the same port") {}
+  SUBCASE("another port") { spec.labels["panal.ingress"] = "web.localhost port=80"; }
+  for (const char* image : {"image:2", "image:3"}) {
+    spec.task.container.image = image;
+    c.update(id, spec);
+    c.advance(1min);
+    c.listen({}, Uptime::kShort);
+    CHECK(c.verdict() == "starting/port-closed");
+  }
+}
+
 TEST_CASE("verdict: a failed update says that the earlier tasks serve") {
   JudgedCluster c;
   ServiceSpec spec = c.make_spec("web", 2);

@@ -10,6 +10,7 @@
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/rollback.h"
 #include "swarm/stacks/undo.h"
+#include "swarm/verdict/findings.h"
 #include "swarm/verdict/service_verdict.h"
 
 namespace panal {
@@ -33,8 +34,28 @@ JsonObject deployment_json(const StackDeployment& deployment, const access::Righ
           {"Warnings", json_array(deployment.warnings)}};
 }
 
+using PortsByService = std::map<std::string, ServicePorts>;
+
+// Asks the leader for the closed ports on which the stack's deployment waits.
+static Task<PortsByService> find_awaited_ports(ManagerPtr manager, std::string stack) {
+  const Store& store = manager->store();
+  std::vector<FindingQuery> queries;
+  if (const StackDeployment* active = control::find_active_deployment(store, stack))
+    for (const DeploymentStep& step : active->plan.steps)
+      for (const std::string& id : store.indexes.services_by_name(step.service.spec.name))
+        if (has_checked_ports(store, *store.service(id))) queries.push_back({.service_id = id});
+  PortsByService awaited;
+  for (const FindingQuery& query : queries) {
+    const WorkloadFindings findings = co_await manager->findings().find(query);
+    if (findings.source != WorkloadFindings::Source::kLeader) break;
+    for (const auto& [id, ports] : findings.ports)
+      if (ports.fault && ports.fault->is_suspect) awaited[id] = ports;
+  }
+  co_return awaited;
+}
+
 static std::string describe_step_progress(const Store& store, const StackDeployment& deployment, size_t index,
-                                          WallTime now) {
+                                          const PortsByService& awaited, WallTime now) {
   const DeploymentStep& step = deployment.plan.steps[index];
   if (index >= deployment.applied_steps) {
     for (const std::string& id : store.indexes.services_by_name(step.service.spec.name))
@@ -46,7 +67,8 @@ static std::string describe_step_progress(const Store& store, const StackDeploym
   }
   const auto& ids = store.indexes.services_by_name(step.service.spec.name);
   if (ids.empty()) return "removed";
-  const WorkloadVerdict verdict = judge_service(store, *store.service(*ids.begin()), {}, now).workload;
+  const ServicePorts ports = awaited.contains(*ids.begin()) ? awaited.at(*ids.begin()) : ServicePorts{};
+  const WorkloadVerdict verdict = judge_service(store, *store.service(*ids.begin()), ports, now).workload;
   if (!verdict.message.empty()) return verdict.message;
   if (verdict.type == WorkloadType::kJob)
     return verdict.state == WorkloadState::kStopped ? "job complete" : "job running";
@@ -56,6 +78,7 @@ static std::string describe_step_progress(const Store& store, const StackDeploym
 
 static Task<Result<>> handle_list_deployments(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const PortsByService awaited = co_await find_awaited_ports(manager, call.arg());
   const Store& store = manager->store();
   CO_TRYV(control::check_deployments_supported(store));
   JsonArray list;
@@ -72,7 +95,7 @@ static Task<Result<>> handle_list_deployments(ApiDeps& deps, Call& call) {
     JsonObject& progress = entry["Progress"].emplace_object();
     for (size_t i = 0; i < deployment.plan.steps.size(); ++i)
       progress[deployment.plan.steps[i].service.spec.name] =
-          describe_step_progress(store, deployment, i, deps.loop.wall_now());
+          describe_step_progress(store, deployment, i, awaited, deps.loop.wall_now());
     list.push_back(std::move(entry));
   }
   co_return co_await call.reply_json(200, list);

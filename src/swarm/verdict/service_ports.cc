@@ -22,6 +22,25 @@ static std::set<uint16_t> published_tcp_targets(const ServiceSpec& spec) {
   return targets;
 }
 
+// Returns the routes that forward requests to the service's tasks.
+static std::vector<HttpRoute> forwarding_routes(const Store& store, const Service& service) {
+  const std::optional<RouteSource> source = route_source(store, service);
+  if (!source) return {};
+  std::vector<HttpRoute> routes = resolve_routes(std::span(&*source, 1), store.cluster.ingress);
+  std::erase_if(routes, [&service](const HttpRoute& route) {
+    // Without the other sources, a route finds no service for forward authentication.
+    const bool is_valid = route.error.empty() || has_step<middleware::ForwardAuth>(route);
+    return !is_valid || route.source_id != service.meta.id || route.network_id.empty() ||
+           route.network_id == kHostRouteNetwork;
+  });
+  return routes;
+}
+
+// Returns 0 if the port is unknown.
+static uint16_t route_port_of(const HttpRoute& route, const ClusterTask& task) {
+  return route.port != 0 ? route.port : task.status.exposed_port;
+}
+
 // Some servers keep opening random ports.
 static void remember_ports(const PortFacts& listeners, std::set<uint16_t>& ports) {
   for (const uint16_t port : listeners.reachable)
@@ -30,9 +49,12 @@ static void remember_ports(const PortFacts& listeners, std::set<uint16_t>& ports
 
 void ServedPorts::begin_release(const Store& store, const ReportedFacts& facts, const ClusterTask& task,
                                 Releases& releases) {
-  const std::set<uint16_t> published = published_tcp_targets(store.service(task.service_id)->spec);
+  const Service& service = *store.service(task.service_id);
+  std::set<uint16_t> used = published_tcp_targets(service.spec);
+  if (!releases.previous.empty())
+    for (const HttpRoute& route : forwarding_routes(store, service)) used.insert(route_port_of(route, task));
   // A release that has served nothing does not replace the memory of one that has.
-  if (std::ranges::any_of(releases.latest, [&published](uint16_t port) { return published.contains(port); }))
+  if (releases.previous.empty() || std::ranges::find_first_of(releases.latest, used) != releases.latest.end())
     releases.previous = std::move(releases.latest);
   releases.latest.clear();
   releases.spec_version = task.spec_version;
@@ -68,25 +90,6 @@ bool has_checked_ports(const Store& store, const Service& service) {
     return false;
   return std::ranges::any_of(spec.ports, [](const PortConfig& port) { return port.protocol == "tcp"; }) ||
          !routing_labels(spec.labels, store.cluster.ingress).empty();
-}
-
-// Returns the routes that forward requests to the service's tasks.
-static std::vector<HttpRoute> forwarding_routes(const Store& store, const Service& service) {
-  const std::optional<RouteSource> source = route_source(store, service);
-  if (!source) return {};
-  std::vector<HttpRoute> routes = resolve_routes(std::span(&*source, 1), store.cluster.ingress);
-  std::erase_if(routes, [&service](const HttpRoute& route) {
-    // Without the other sources, a route finds no service for forward authentication.
-    const bool is_valid = route.error.empty() || has_step<middleware::ForwardAuth>(route);
-    return !is_valid || route.source_id != service.meta.id || route.network_id.empty() ||
-           route.network_id == kHostRouteNetwork;
-  });
-  return routes;
-}
-
-// Returns 0 if the port is unknown.
-static uint16_t route_port_of(const HttpRoute& route, const ClusterTask& task) {
-  return route.port != 0 ? route.port : task.status.exposed_port;
 }
 
 static bool are_listeners_expected(const Store& store, const ReportedFacts& facts, const ClusterTask& task,
