@@ -11,6 +11,8 @@ namespace {
 
 using Action = PlannedChange::Action;
 
+constexpr size_t kMaxStandInLength = 63;  // as for any network of a swarm
+
 // Drops the prefix that the daemon copies from SwarmKit's gRPC errors.
 std::string plain_error(const Json& result) {
   const std::string message = string_at(result, {"Error"});
@@ -74,7 +76,9 @@ void retry_beside_project(const client::Client& client, const std::string& stack
   for (StackStep& step : steps) {
     if (step.kind == StepKind::kNetwork && !step.hint.empty()) {
       // A user's networks must start with the stack's name, and a route finds one by the end of its name.
-      step.name = stand_ins[step.name] = stack + "_" + step.name;
+      std::string name = stack + "_" + step.name;
+      if (name.size() > kMaxStandInLength) name.erase(stack.size() + 1, name.size() - kMaxStandInLength);
+      step.name = stand_ins[step.name] = name;
       step.spec.as_object()["Name"] = step.name;
     } else if (step.kind == StepKind::kService && !step.current && !stand_ins.empty()) {
       step.spec = with_network_names(step.spec.as_object(), stand_ins);
@@ -82,8 +86,14 @@ void retry_beside_project(const client::Client& client, const std::string& stack
   }
   if (stand_ins.empty()) return;
   const auto retried = try_stack_steps({client, stack}, steps, atomic, sender);
-  for (size_t i = 0; retried && i < steps.size(); ++i)
-    if (steps[i].kind == StepKind::kService && !steps[i].current) results[i] = (*retried)[i];
+  for (size_t i = 0; retried && i < steps.size(); ++i) {
+    const Json& result = (*retried)[i];
+    if (!steps[i].hint.empty() && find_at(result, {"Error"})) {
+      results[i] = result;
+      return;  // The network has a fault of its own, so its services could not be tried.
+    }
+    if (steps[i].kind == StepKind::kService && !steps[i].current) results[i] = result;
+  }
 }
 
 }  // namespace
