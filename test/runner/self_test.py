@@ -137,7 +137,8 @@ class StepsTest(unittest.TestCase):
         codename = platform.freedesktop_os_release()["VERSION_CODENAME"]
         apt = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (apt / "parts").mkdir()
-        for name, suite, component in (("backports", codename + "-backports", "main"), ("containers", codename, "stable"), ("debian", codename, "main")):
+        for name, suite, component in (("backports", codename + "-backports", "main"), ("containers", codename, "stable"),
+                                       ("database", codename, "main"), ("debian", codename, "main")):
             (apt / f"parts/{name}.sources").write_text(f"Types: deb\nURIs: file:/{name}\nSuites: {suite}\nComponents: {component}\n")
         (apt / "config").write_text(f'Dir::Etc::SourceList "/dev/null"; Dir::Etc::SourceParts "{apt}/parts"; Dir::Cache "{apt}";')
         job = Job("self", "suite", f"APT_CONFIG={apt}/config other_suite sid {apt}/sid; cat {apt}/sid.list", kind=Kind.TEST)
