@@ -19,6 +19,8 @@ static std::optional<uint16_t> find_intended_port(const PortFault& fault) {
 }
 
 static std::string closed_port_advice(const PortFault& fault, const std::string& route) {
+  if (std::ranges::count(fault.closed, 0) > 0)
+    return "Add the port to " + route + " (port=NUMBER in a panal.ingress label).";
   if (std::ranges::any_of(fault.closed, [&fault](uint16_t closed) { return is_on_loopback(fault, closed); }))
     return "Make the program listen on 0.0.0.0 instead of a loopback address.";
   if (has_lost_port(fault))

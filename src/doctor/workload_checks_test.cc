@@ -143,6 +143,20 @@ TEST_CASE("verdict: a service with only a route waits for its port once a releas
   }
 }
 
+TEST_CASE("verdict: a service fails if neither its route nor its image determines a port") {
+  JudgedCluster c;
+  ServiceSpec spec = c.make_spec("web", 1);
+  spec.task.networks = {{.target = c.add_network("front", "10.0.1.0/24")}};
+  spec.labels["panal.ingress"] = "web.localhost";
+  c.add_service(spec);
+  c.advance(1min);
+  c.listen({}, Uptime::kShort);
+  CHECK(c.verdict() == "starting/port-closed");
+  c.listen({80}, Uptime::kSettled);
+  CHECK(c.verdict() == "failing/port-closed");
+  CHECK(c.workload().message.starts_with("a route must name its port"));
+}
+
 TEST_CASE("verdict: a failed update says that the earlier tasks serve") {
   JudgedCluster c;
   ServiceSpec spec = c.make_spec("web", 2);

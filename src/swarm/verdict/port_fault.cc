@@ -47,7 +47,9 @@ std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& li
   };
   const bool has_loopback_port =
       std::ranges::any_of(fault.closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
-  const bool listens_elsewhere = has_loopback_port || std::ranges::any_of(listeners.reachable, is_unexpected);
+  const bool lacks_route_port = use.routed.contains(0);
+  const bool listens_elsewhere =
+      lacks_route_port || has_loopback_port || std::ranges::any_of(listeners.reachable, is_unexpected);
   const bool has_served_port = has_lost_port(fault) || std::ranges::any_of(fault.closed, was_served);
   // A site fails while its port is closed, and this program is known to open ports.
   const bool may_be_misrouted = std::ranges::find_first_of(fault.closed, use.routed) != fault.closed.end() &&
@@ -74,6 +76,8 @@ static std::string name_port_numbers(const std::vector<uint16_t>& ports) {
 }
 
 std::string describe_port_fault(const PortFault& fault, std::string_view noun) {
+  if (std::ranges::count(fault.closed, 0) > 0)
+    return "a route must name its port, because the image does not expose exactly one";
   std::vector<uint16_t> absent;
   std::vector<uint16_t> on_loopback;
   for (const uint16_t port : fault.closed)

@@ -36,7 +36,7 @@ static std::vector<HttpRoute> forwarding_routes(const Store& store, const Servic
   return routes;
 }
 
-// Returns 0 if the port is unknown.
+// Returns 0 if the port is unknown, which then counts as closed.
 static uint16_t route_port_of(const HttpRoute& route, const ClusterTask& task) {
   return route.port != 0 ? route.port : task.status.exposed_port;
 }
@@ -130,12 +130,16 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
     }
 
     use.routed.clear();
-    for (const HttpRoute& route : routes) use.routed.insert(route_port_of(route, task));
-    use.routed.erase(0);
+    for (const HttpRoute& route : routes)
+      if (const uint16_t port = route_port_of(route, task);
+          port != 0 || (route.has_servers && route.upstreams.empty()))
+        use.routed.insert(port);
     use.publishes_other_protocols =
         may_serve_only_other_protocols(service.spec.ports, &PortConfig::target, use.routed, *listeners);
-    // A rollback gives up the ports that only the newer release has served.
-    if (!is_rolling_back(service)) use.served = facts.served.before(task);
+    use.served = facts.served.before(task);
+    // A rollback gives up the ports that only the newer release has served, unless its routes need them.
+    if (is_rolling_back(service))
+      std::erase_if(use.served, [&use](uint16_t port) { return !use.routed.contains(port); });
     std::optional<PortFault> fault = find_port_fault(use, *listeners);
     ports.closed_tasks += fault.has_value();
     if (port_fault_rank(fault) <= port_fault_rank(ports.fault)) continue;
