@@ -73,7 +73,7 @@ class SwarmResumption {
 
     // The other services spread over all nodes first.
     await_scheduling();
-    TRYV(retry_until(kOldTaskTimeout, [&] { return check_old_tasks_have_ended(displaced); }));
+    TRYV(await_old_tasks(displaced));
     std::vector<std::string> waiting;
     std::erase_if(displaced, [&](const auto& service) {
       const auto absent =
@@ -136,11 +136,12 @@ class SwarmResumption {
   }
 
   Result<std::map<std::string, Placement>> find_displaced_services() const {
-    // Until an attempt has activated a node, a task that seems to run may be stopping, or its node may be
-    // off.
+    // An attempt ends with all nodes active. Until one has, a task that seems to run may be stopping, or its
+    // node may be off.
     TRY(const JsonArray nodes, read_list(engine_, "/nodes"));
-    const bool is_first_attempt = std::ranges::none_of(
-        nodes, [](const Json& node) { return string_at(node, {"Spec", "Availability"}) == "active"; });
+    const bool is_paused = std::ranges::any_of(nodes, [this](const Json& node) {
+      return availability_.contains(id_of(node)) && string_at(node, {"Spec", "Availability"}) == "pause";
+    });
     std::map<std::string, Placement> displaced;
     for (const Duration delay : {Duration(0s), kAgentReportTime}) {
       if (displaced.size() == placements_.size()) break;
@@ -149,25 +150,34 @@ class SwarmResumption {
       TRY(const JsonArray services, read_list(engine_, "/services"));
       for (const auto& [id, placement] : placements_) {
         const Json* service = find_by_id(services, id);
-        // A service whose tasks all run was never stopped, or an earlier attempt has placed it.
-        if (service && (is_first_attempt || running_tasks(*service, tasks).size() < placement.size()))
+        if (service && (is_paused || running_tasks(*service, tasks).size() < placement.size()))
           displaced[id] = follow_data(*service, placement);
       }
     }
     return displaced;
   }
 
-  // A new task must not share its volumes with one that is still stopping.
-  Result<> check_old_tasks_have_ended(const std::map<std::string, Placement>& services) {
-    TRYV(find_absent_nodes());
-    TRY(const JsonArray tasks, read_list(engine_, "/tasks"));
-    for (const Json& task : tasks)
-      if (const std::string node_id = string_at(task, {"NodeID"});
-          services.contains(string_at(task, {"ServiceID"})) &&
-          string_at(task, {"Status", "State"}) == "running" && availability_.contains(node_id) &&
-          !absent_.contains(node_id))
-        return fail(Code::kUnavailable,
-                    "the services with data stay at 0 replicas until task " + id_of(task) + " has stopped");
+  // A new task must not share its volumes with one that is still stopping. A node on which that takes too
+  // long counts as absent.
+  Result<> await_old_tasks(const std::map<std::string, Placement>& services) {
+    std::set<std::string> busy;
+    const auto ended = retry_until(kOldTaskTimeout, [&]() -> Result<> {
+      busy.clear();
+      TRYV(find_absent_nodes());
+      TRY(const JsonArray tasks, read_list(engine_, "/tasks"));
+      for (const Json& task : tasks)
+        if (const std::string node_id = string_at(task, {"NodeID"});
+            services.contains(string_at(task, {"ServiceID"})) &&
+            string_at(task, {"Status", "State"}) == "running" && availability_.contains(node_id) &&
+            !absent_.contains(node_id))
+          busy.insert(node_id);
+      return busy.empty() ? Result<>{} : fail(Code::kUnavailable, "");
+    });
+    if (busy.empty()) return ended;
+    TRY(const JsonArray nodes, read_list(engine_, "/nodes"));
+    for (const Json& node : nodes)
+      if (busy.contains(id_of(node)))
+        absent_[id_of(node)] = display_name(node) + " (where a task is still stopping)";
     return {};
   }
 
@@ -261,7 +271,11 @@ Result<> resume_docker_swarm(const Host& host, const Journal& journal) {
 
 Result<> resume_panal_swarm(const Host& host, const PanalState& state) {
   SwarmResumption resumption(host, state);
-  TRYV(resumption.run());
+  // Unlike the return to Docker, this is not repeated.
+  if (const auto resumed = resumption.run(); !resumed)
+    return fail(resumed.error().code,
+                resumed.error().message +
+                    "; afterwards, start any service that has 0 replicas with 'panal service scale'");
   return resumption.restore_paused_nodes();
 }
 
