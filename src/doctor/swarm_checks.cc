@@ -34,8 +34,9 @@ Problem lost_quorum(const Store& store, const SwarmFacts& facts) {
               "The swarm has no leader, so it cannot change services or replace failed tasks{}{}.",
               facts.transport_error.empty() ? "" : ": ", facts.transport_error),
           .fix = fmt::format(
-              "Bring more than half of the managers back{}. If they work and have removed this node, run "
-              "`panal swarm leave --force` here. Only if they are lost permanently, create a new swarm "
+              "Bring more than half of the managers back{}. If they work and have removed this node, which "
+              "also makes their ports seem blocked, run `panal swarm leave --force` here. Only if they are "
+              "lost permanently, create a new swarm "
               "from one manager that is left, with the command below.",
               store.cluster.unlock_key.empty() ? "" : ", and unlock them"),
           .commands = {"panal swarm init --force-new-cluster"},

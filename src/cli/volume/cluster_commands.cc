@@ -176,7 +176,8 @@ Result<int> fail_over_volume(Session& session) {
   TRY(const auto volume, api.fail_over(volume_argument(session), node));
   print_escaped_line("Volume " + volume.name + " is on " + volume.primary + ".");
   print_escaped_line(
-      "If its old node returns, the writes that were not replicated are kept there as a local volume.");
+      "If its old node returns before you remove it, the writes that were not replicated are kept there as a "
+      "local volume.");
   return 0;
 }
 

@@ -86,13 +86,17 @@ void retry_beside_project(const client::Client& client, const std::string& stack
   }
   if (stand_ins.empty()) return;
   const auto retried = try_stack_steps({client, stack}, steps, atomic, sender);
+  bool has_rejected_network = false;
   for (size_t i = 0; retried && i < steps.size(); ++i) {
     const Json& result = (*retried)[i];
     if (!steps[i].hint.empty() && find_at(result, {"Error"})) {
       results[i] = result;
-      return;  // The network has a fault of its own, so its services could not be tried.
+      has_rejected_network = true;
+    } else if (steps[i].kind == StepKind::kService && !steps[i].current) {
+      results[i] = result;
+      if (has_rejected_network && find_at(result, {"Error"}))
+        results[i].at("Error") = "not checked, because a network is rejected";
     }
-    if (steps[i].kind == StepKind::kService && !steps[i].current) results[i] = result;
   }
 }
 
