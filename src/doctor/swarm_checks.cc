@@ -36,8 +36,7 @@ Problem lost_quorum(const Store& store, const SwarmFacts& facts) {
           .fix = fmt::format(
               "Bring more than half of the managers back{}. If they work and have removed this node, which "
               "also makes their ports seem blocked, run `panal swarm leave --force` here. Only if they are "
-              "lost permanently, create a new swarm "
-              "from one manager that is left, with the command below.",
+              "lost permanently, create a new swarm from one manager that is left, with the command below.",
               store.cluster.unlock_key.empty() ? "" : ", and unlock them"),
           .commands = {"panal swarm init --force-new-cluster"},
           .object = "swarm",

@@ -141,6 +141,15 @@ TEST_CASE("verdict: a service with only a route waits for its port once a releas
     c.listen({}, Uptime::kShort);
     CHECK(c.verdict() == "starting/port-closed");
   }
+
+  c.listen({80, 3000}, Uptime::kLong);
+  CHECK(c.verdict() == "working/");
+  Service rolled_back = c.store.services.at(id);
+  change_spec(rolled_back, *rolled_back.previous, SpecChange::kRollback, c.now);
+  c.put(Kind::kService, rolled_back);
+  c.advance(1min);
+  c.listen({}, Uptime::kShort);
+  CHECK(c.verdict() == "starting/port-closed");
 }
 
 TEST_CASE("verdict: a service fails if neither its route nor its image determines a port") {
