@@ -121,6 +121,17 @@ def redeploy_before_restore(trial: Trial, _: Random) -> None:
     else:
         print("    the backups are gone", flush=True)
     household.deploy()
+    give_up_lost_volumes(trial)
+
+
+def give_up_lost_volumes(trial: Trial) -> None:
+    """The off-site backups keep the last copy of a volume whose node is lost, and report it until the operator gives it up."""
+    household = trial.household
+    trial.wait_until_working()
+    household.back_up_off_site()
+    if len(vanished := household.backup_status()["State"].get("Vanished", [])) < len(VOLUMES):
+        raise Violation(f"the backups have dropped a lost volume, and keep only {vanished}")
+    household.run("panal backup forget --all")
 
 
 def take_scheduled_backups(trial: Trial) -> dict[str, str]:
