@@ -13,18 +13,13 @@ CI = [*COMMON, *SANITIZED, "long", "traefik", "demo"]
 LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
 ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
+LAST_RELEASE = "26893338"  # CI has run clang-tidy on the files of this commit. An outdated value only costs time.
 QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
 
 
 def seed_ranges(first: int, total: int, size: int) -> list[tuple[str, str]]:
     """Returns a suffix for the name and the options of each job. Small jobs let an interrupted run resume."""
     return [(f"-{offset}" if offset else "", f"--seed {first + offset} --seeds {min(size, total - offset)}") for offset in range(0, total, size)]
-
-
-def previous_version() -> str | None:
-    """The commit that introduced the previous version number. It precedes all unreleased work, however late VERSION was changed."""
-    commits = git("rev-list", "-2", "HEAD", "--", "VERSION").split()
-    return commits[1] if len(commits) == 2 else None
 
 
 class Suites:
@@ -46,8 +41,7 @@ class Suites:
         headers = (self.builds.plain("pch", "panal_wire"),)
         if self.level is Level.QUICK:
             return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
-        base = previous_version() if self.level is Level.CI else None
-        selection = f"--since {base} --limit 300" if base else "--all"
+        selection = f"--since {LAST_RELEASE} --limit 300" if self.level is Level.CI else "--all"
         return [Job("tidy", "self", "test/lint/tidy_test.py", kind=Kind.TEST), Job("tidy", "sources", f"{command} {selection}", headers)]
 
     @staticmethod
