@@ -118,7 +118,7 @@ class Transitions(EngineSuite):
         self.play(side, IDLE, ("Mount", 1), ["start"])
 
     def scenario_exit(self, side):
-        self.play(side, "exit 3", ("Unmount", 1), ["start"], extra=WAIT)
+        self.play(side, FAILS_ONCE, ("Unmount", 1), ["start"], extra=WAIT)
 
     def scenario_restart_command(self, side):
         self.play(side, IDLE, ("Mount", 2), ["start", "restart"])
