@@ -25,7 +25,7 @@ from builds import Builds, Level  # noqa: E402
 from end_to_end import FAILED_TEST, EndToEnd  # noqa: E402
 from jobs import ROOT, Cost, Counts, Job, Result  # noqa: E402
 from processes import LOGS, execute  # noqa: E402
-from report import Report, lines_starting  # noqa: E402
+from report import Report, lines_starting, warn_of_full_disk  # noqa: E402
 from schedule import Schedule  # noqa: E402
 from suites import ALIASES, END_TO_END, LEVELS, Suites  # noqa: E402
 
@@ -125,6 +125,7 @@ def main() -> int:
     if subprocess.run([ROOT / "scripts/setup", "demo", "test"], check=False).returncode != 0:
         return 1
     set_default_environment(options.level)
+    warn_of_full_disk()
 
     builds = Builds(options.level)
     end_to_end = EndToEnd(builds, options.suites, options.only)

@@ -1,7 +1,10 @@
 """Prints the progress, the failures and the summary of a run."""
+import os
 import re
+import shutil
 import sys
 import time
+from pathlib import Path
 
 from jobs import Counts, Job, Result
 from processes import log_of
@@ -20,6 +23,15 @@ def flaky_notes(results: dict[Job, Result]) -> list[str]:
     """A suite that repeats a test itself prints the first failure, indented, below the test's name."""
     notes = [note for result in results.values() for note in re.findall(r"^FLAKY: .*(?:\n .*)*", result.output, re.MULTILINE)]
     return [line[:300] for note in notes for line in note.splitlines()[:FAILURE_LINES]]
+
+
+def warn_of_full_disk() -> None:
+    hosts = Path(os.environ.get("PANAL_E2E_DIR", "/var/tmp"))
+    directory = next(path for path in (hosts, *hosts.parents) if path.exists())
+    disk = shutil.disk_usage(directory)
+    if disk.free < disk.total / 10:
+        print(f"{CLEAR_LINE}\nWarning: the disk of {directory} has {disk.free / 1e9:.1f} GB free. Panal keeps a tenth of a disk free, "
+              f"so tests of backups and volumes fail with less than {disk.total / 10 / 1e9:.1f} GB.", flush=True)
 
 
 class Report:
@@ -41,6 +53,7 @@ class Report:
         first = next((index for index, line in enumerate(lines) if re.match("FAIL|TEST CASE:", line)), max(0, len(lines) - FAILURE_LINES))
         print(f"{CLEAR_LINE}\n== {job.name} failed. Its output is in {log_of(job)}.")
         print("".join(f"  | {line}\n" for line in lines[first:first + FAILURE_LINES]), flush=True)
+        warn_of_full_disk()
 
     def summary(self, results: dict[Job, Result], omitted: dict[str, list[str]]) -> Counts:
         """Returns the total."""

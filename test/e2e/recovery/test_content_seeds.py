@@ -5,6 +5,7 @@ series of backups, and each has its own directory in every item."""
 
 import concurrent.futures
 import os
+import re
 import resource
 import unittest
 from pathlib import Path
@@ -69,7 +70,7 @@ class ContentSeedTest(test_content.ContentCase):
             backups.append(self.record_backup(self.back_up))
             for volume in {"all": ["plain"], "none": ["plain", "pooled"], "one": []}[changing]:
                 self.assertTrue(self.has_skipped_files(target, volume), volume)
-        self.assertNotIn("without a local copy", self.cluster.host(1).engine_log(1000))
+        self.assertEqual(re.findall("without a local copy.*", self.cluster.host(1).engine_log(1000)), [])
 
         self.maxDiff = None
         for backup, items in backups[-KEPT:]:
