@@ -63,7 +63,9 @@ def rename_stack(trial: Trial, _: Random) -> None:
     """The renamed stack starts with empty volumes. The operator notices, and returns to the old name."""
     household = trial.household
     household.remove_stack()
-    household.deploy(name="house")
+    if "house_admins" not in household.run("panal secret ls"):
+        household.create_password("house_admins")  # The pipeline may not take over a secret that only another stack has used.
+    household.deploy(name="house", protection="auth=house_admins")
     household.wait(trial.data.database_node, "the renamed database accepts requests")
     household.remove_stack("house")
     household.remove_volumes("house_data", "house_wal")
