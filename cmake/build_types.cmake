@@ -1,6 +1,6 @@
 # The build types:
-#   Quick    for tests. It compiles fastest, but the programs are slow and stack traces have no line numbers.
-#   Demo     the default. It is lightly optimized, so that a first build is both usable and short.
+#   Quick    for the tests and scripts/demo. It compiles fastest, but the programs are slow and stack traces have no line numbers.
+#   Demo     the default of a manual build. It is lightly optimized, and its stack traces have line numbers.
 #   Release  for the package and the benchmarks. It has link-time optimization and Debian's hardening flags.
 #
 # With clang's default inlining threshold, copies of the constructors and destructors of std::string make up a third of the code and of

@@ -45,12 +45,12 @@ class Builds:
     def plain(self, *targets: str) -> Job:
         # An existing directory keeps its build type, except for a release.
         option = "-DCMAKE_BUILD_TYPE=Release" if self.level is Level.RELEASE else ""
-        command = f"werror=ON build_type=Quick compile build '{' '.join(targets)}' {option}"
+        command = f"werror=ON compile build '{' '.join(targets)}' {option}"
         return Job("build", targets[0], command, kind=Kind.STEP, lock="build")
 
     @staticmethod
     def sanitized(target: str) -> Job:
-        command = f"werror=ON build_type=Quick compile build-asan {target} -DPANAL_SANITIZE=address -DPANAL_FUZZ=ON"
+        command = f"werror=ON compile build-asan {target} -DPANAL_SANITIZE=address -DPANAL_FUZZ=ON"
         return Job("build", f"sanitized-{target}", command, kind=Kind.STEP, lock="build")
 
     def sanitized_programs(self) -> Job:

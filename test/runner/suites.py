@@ -123,7 +123,7 @@ class Suites:
         tree = f"build-previous/{commit}"
         # Releases before 0.16.0 expect Boost and libraft in the system's directories.
         command = "export CMAKE_PREFIX_PATH=$debian_13_libraries/usr C{,PLUS}_INCLUDE_PATH=$debian_13_libraries/usr/include; "
-        command += f"mkdir -p {tree}; git archive {commit} | tar -x -C {tree}; cd {tree}; build_type=Quick compile build 'panald panal panal-unpack'"
+        command += f"mkdir -p {tree}; git archive {commit} | tar -x -C {tree}; cd {tree}; compile build 'panald panal panal-unpack'"
         command += '; packaging/archive "$(dpkg --print-architecture)" build/bin build/bin/panal build'
         build = Job("build", "previous", command, kind=Kind.STEP, lock="build")
         return [self.on_hosts("upgrade", "previous", f"test/soak/upgrade {tree}/build/bin", build, kind=Kind.TEST),
