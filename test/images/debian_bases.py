@@ -80,6 +80,10 @@ def installed(patterns: list[str]) -> list[str]:
     return sorted({line.split()[1] for line in lines if line.startswith("installed ")})
 
 
+def package_of(path: str) -> str:
+    return str(imagekit.run("dpkg-query", "-S", path)).partition(":")[0]
+
+
 def add_library(layer: Layer, name: str) -> None:
     """The file, the names that lead to it, and what it needs."""
     for path in sorted(glob.glob(f"{LIBRARIES}/{name}.so.*")):
@@ -94,8 +98,8 @@ def debian() -> Image:
     layer = system_layer(SYSTEM)
     for package in installed(COMPILER):
         imagekit.add_package(layer, package, COMPILES)
-    for package in ("libvips-dev", "libhiredis-dev", "libglib2.0-dev"):
-        imagekit.add_package(layer, package, HEADERS)
+    for header in ("vips/vips.h", "hiredis/hiredis.h", "glib-2.0/glib.h"):
+        imagekit.add_package(layer, package_of("/usr/include/" + header), HEADERS)
     for library in ("libvips", "libhiredis", "libmvec"):
         add_library(layer, library)
     for module in ("vips", "hiredis"):
