@@ -14,7 +14,7 @@ from end_to_end import EndToEnd, list_tests, retry_command  # noqa: E402
 from jobs import Cost, Counts, Job, Kind, Result, count  # noqa: E402
 from processes import execute  # noqa: E402
 from schedule import Schedule  # noqa: E402
-from suites import END_TO_END, LEVELS, Suites  # noqa: E402
+from suites import END_TO_END, LEVELS, Suites, runs_ui_tools  # noqa: E402
 
 
 def started(schedule: Schedule) -> list[str]:
@@ -114,6 +114,10 @@ class ResumeTest(unittest.TestCase):
 
 
 class SelectionTest(unittest.TestCase):
+    def test_the_browser_tests_need_a_current_node(self):
+        versions = ["/bin/sh: 1: node: not found", "v18.20.4", "v20.9.0", "v20.19.2", "v22.11.0", "v22.12.0", "v24.0.0"]
+        self.assertEqual(list(filter(runs_ui_tools, versions)), ["v20.19.2", "v22.12.0", "v24.0.0"])
+
     def test_ci_runs_each_end_to_end_test_once_and_omits_few(self) -> None:
         selection = EndToEnd(Builds(Level.CI), LEVELS[Level.CI], [])
         selected = [name for suite in END_TO_END for job in selection.jobs(suite) for name in job.command.partition("--exact")[2].split()]

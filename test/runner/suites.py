@@ -1,5 +1,7 @@
 """The suites, and their jobs at each level."""
 import os
+import re
+import subprocess
 from collections.abc import Callable
 
 from builds import CLIENTS, ROOTS, TRAEFIK, Builds, Level
@@ -20,6 +22,13 @@ QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
 def seed_ranges(first: int, total: int, size: int) -> list[tuple[str, str]]:
     """Returns a suffix for the name and the options of each job. Small jobs let an interrupted run resume."""
     return [(f"-{offset}" if offset else "", f"--seed {first + offset} --seeds {min(size, total - offset)}") for offset in range(0, total, size)]
+
+
+def runs_ui_tools(node_version: str) -> bool:
+    """Takes the output of `node --version`. The limits are those of oxlint in ui/package-lock.json."""
+    found = re.match(r"v(\d+)\.(\d+)", node_version)
+    version = (int(found[1]), int(found[2])) if found else (0, 0)
+    return (20, 19) <= version < (21, 0) or version >= (22, 12)
 
 
 class Suites:
@@ -94,6 +103,9 @@ class Suites:
 
     def ui(self) -> list[Job]:
         part, files = ("quick", "test/browser/{stacks,mock_service,mock_unit}_test.ts") if self.level is Level.QUICK else ("all", "")
+        if not runs_ui_tools(subprocess.getoutput("node --version")):
+            reason = "the web UI's checks and browser tests need Node.js 20.19, or 22.12 or later, which Debian 12 does not have"
+            return [Job("ui", part, f'echo "skipped: {reason}"; echo "0 passed, 0 failed, 1 skipped"')]
         return [self.on_hosts("ui", part, f"ui/build --check; test/browser/run --ci {files}")]
 
     def trial(self) -> list[Job]:
