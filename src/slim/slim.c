@@ -14,10 +14,12 @@
 #include <errno.h>
 #include <link.h>
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -73,23 +75,38 @@ static int release_code_pages(struct dl_phdr_info* object, size_t size, void* pa
   return 0;
 }
 
-enum { kIdleMs = 500 };
-
-static int wait_ms(struct pollfd* fds, nfds_t count, int timeout_ms) {
-  const struct timespec timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
-  return ppoll(fds, count, timeout_ms < 0 ? NULL : &timeout, NULL);
+/* The kernel writes the remaining time to the timeout, so it gets a copy. */
+static int kernel_ppoll(struct pollfd* fds, nfds_t count, const struct timespec* timeout,
+                        const sigset_t* mask) {
+  struct timespec remaining = timeout ? *timeout : (struct timespec){0, 0};
+#ifdef SYS_ppoll_time64
+  const long number = sizeof(time_t) > sizeof(long) ? SYS_ppoll_time64 : SYS_ppoll;
+#else
+  const long number = SYS_ppoll;
+#endif
+  return (int)syscall(number, fds, count, timeout ? &remaining : NULL, mask, (size_t)_NSIG / 8);
 }
 
-/* GLib's main loop waits here. */
-int poll(struct pollfd* fds, nfds_t count, int timeout_ms) {
-  if (timeout_ms >= 0 && timeout_ms <= kIdleMs) return wait_ms(fds, count, timeout_ms);
-  const int ready = wait_ms(fds, count, kIdleMs);
+enum { kIdleNs = 500000000, kNsPerSecond = 1000000000 };
+
+/* GLib's main loop waits here, or in poll() on Debian 12. A wait with a signal mask must not be split. */
+int ppoll(struct pollfd* fds, nfds_t count, const struct timespec* timeout, const sigset_t* mask) {
+  if (mask || (timeout && timeout->tv_sec < 1)) return kernel_ppoll(fds, count, timeout, mask);
+  const int ready = kernel_ppoll(fds, count, &(struct timespec){0, kIdleNs}, NULL);
   if (ready != 0) return ready;
   size_t page = (size_t)sysconf(_SC_PAGESIZE);
   const int saved_errno = errno;
   dl_iterate_phdr(release_code_pages, &page);
   errno = saved_errno;
-  return wait_ms(fds, count, timeout_ms < 0 ? -1 : timeout_ms - kIdleMs);
+  if (!timeout) return kernel_ppoll(fds, count, NULL, NULL);
+  struct timespec rest = {timeout->tv_sec, timeout->tv_nsec - kIdleNs};
+  if (rest.tv_nsec < 0) rest = (struct timespec){rest.tv_sec - 1, rest.tv_nsec + kNsPerSecond};
+  return kernel_ppoll(fds, count, &rest, NULL);
+}
+
+int poll(struct pollfd* fds, nfds_t count, int timeout_ms) {
+  const struct timespec timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
+  return ppoll(fds, count, timeout_ms < 0 ? NULL : &timeout, NULL);
 }
 
 /* crun calls this for a new terminal, before it starts the command and clears the environment. The variable

@@ -73,6 +73,11 @@ class _Lifecycle:
         until(self.get_https, "the HTTPS route responds")
         until(lambda: self.sh("panal exec $(panal ps -qf name=shop_peer) wget -qO- http://web:3000/").code == 0, "the overlay network works")
 
+    def monitor_kilobytes(self, service):
+        process = self.sh(f"panal inspect -f '{{{{.State.Pid}}}}' $(panal ps -qf name={service})").check().line
+        parent = self.sh(f"grep PPid /proc/{process}/status").check().line.split()[1]
+        return int(self.sh(f"grep -q conmon /proc/{parent}/comm && grep VmRSS /proc/{parent}/status").check().line.split()[1])
+
     def upgrade(self):
         """Installs an archive that differs in one file and lacks another."""
         change = "echo >> licenses/panal && rm licenses/crun && sha256sum $(cut -c67- SHA256SUMS | grep -v licenses/crun) > sums && mv sums SHA256SUMS"
@@ -84,6 +89,7 @@ class _Lifecycle:
         self.assertEqual(self.sh("panal info -f '{{.CgroupVersion}}' && readlink -f /run/docker.sock").lines, ["2", "/run/panal.sock"])
         self.deploy()
         self.assertServes()
+        until(lambda: self.monitor_kilobytes("shop_peer") < 1500, "the archive's idle conmon releases its code pages")
 
         daemon, containers = self.sh(DAEMON_PID).line, self.sh("panal ps -q").lines
         self.system.install().check()
