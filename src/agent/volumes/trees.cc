@@ -63,9 +63,14 @@ Task<Result<>> VolumeTrees::read(std::string name, ManifestVisitor visit_manifes
 }
 
 Task<Result<>> VolumeTrees::pin_group(CopyPtr copy, std::list<Source>& sources) {
-  const auto pin = [&sources](Group group) -> Task<Result<>> {
-    for (const CopyPtr& member : group)
+  const auto pin = [this, &sources](Group group) -> Task<Result<>> {
+    for (const CopyPtr& member : group) {
       sources.emplace_back(member, member->snapshots.find(member->version().snapshot), member->synced_at());
+      // Only an offer tells the replicas of an idle volume that they are still current. Without it, they
+      // would seem older than this export once the primary is gone.
+      for (const auto& [node_id, link] : member->primary.links) link->request();
+      context_.copies.notify(*member);
+    }
     co_return Result<>{};
   };
   co_return co_await snapshots_.take(copy, {.members = Members::kAll, .then = pin});

@@ -63,6 +63,34 @@ void DataCommands::remove_snapshots() {
   for (VolumeCommand& removal : removals) start(std::move(removal));
 }
 
+static Task<void> export_volume(VolumeTrees* trees, std::string name, std::shared_ptr<WallTime> time) {
+  const auto skip_manifest = [](std::string, std::string) -> Task<Result<>> { co_return Result<>{}; };
+  WallTime exported;
+  const auto read = [&](std::vector<ExportedVolume> volumes) -> Task<void> {
+    exported = std::ranges::find(volumes, name, &ExportedVolume::name)->time;
+    co_return;
+  };
+  if (co_await trees->read(name, skip_manifest, read)) *time = exported;
+}
+
+void DataCommands::check_export(const ClusterVolume& volume) {
+  world_.note("user: export " + volume.name);
+  const auto time = std::make_shared<WallTime>();
+  for (const auto& node : world_.nodes)
+    if (node->process && node->node_id() == volume.primary)
+      node->process->scope.spawn(export_volume(&node->process->addon->volumes()->trees(), volume.name, time));
+  if (!world_.run_until([&] { return *time != WallTime{}; }, 2min))
+    return world_.violate("an export has failed");
+
+  const auto seems_older = [&](const auto& node) {
+    if (!node->process || std::ranges::count(volume.replicas, node->node_id()) == 0) return false;
+    const auto status = node->process->addon->volumes()->operations().local_status(volume.name);
+    return status && replica_synced_at(*status, node->node_id()) < *time;
+  };
+  if (!world_.run_until([&] { return std::ranges::none_of(world_.nodes, seems_older); }, 2min))
+    world_.violate("a current replica of " + volume.name + " seems older than its backup");
+}
+
 void DataCommands::add_earlier_backups() {
   const RetentionRule hourly{"hourly", 1h, 1};
   const std::string label = encode_backup_label({.volume_id = "lost", .volume_name = "db"});

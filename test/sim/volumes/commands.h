@@ -20,6 +20,10 @@ class DataCommands {
   // Named snapshots can keep a volume from moving.
   void remove_snapshots();
 
+  // Reads the volume as an off-site backup does. Its replicas must then know that they are as new as that
+  // backup, because the primary's reports are lost when it is removed.
+  void check_export(const ClusterVolume& volume);
+
   // Fills each node's backup directory as a lost volume of the same name would have left it.
   void add_earlier_backups();
   // Returns a volume that lacks a backup of its own, or an empty string. Each backup must have rows, and the

@@ -71,7 +71,10 @@ class Scenario {
       check_stale_offer();
     else if (random_.chance(0.3))
       check_restore_after_damage();
-    if (random_.chance(0.3)) check_removal();
+    if (random_.chance(0.3))
+      check_removal();
+    else if (find_replicated_primary())
+      commands_.check_export(auto(store().volumes.begin()->second));
   }
 
   const sim::SimWorld& world() const { return world_; }
