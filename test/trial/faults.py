@@ -112,7 +112,10 @@ def new_lease(trial: Trial, random: Random) -> None:
 def move_laptop(trial: Trial, _: Random) -> None:
     trial.household.set_transport("wireguard")
     trial.settle()
-    trial.machines.move(LAPTOP, "cafe" if trial.machines.places[LAPTOP] == "home" else "home")
+    if trial.machines.places[LAPTOP] == "home":
+        trial.household.take_laptop_out()
+    else:
+        trial.machines.move(LAPTOP, "home")
 
 
 def stay_offline(trial: Trial, _: Random) -> None:
@@ -150,6 +153,7 @@ def lose_everything(trial: Trial, _: Random) -> None:
     for node in machines.numbers:
         machines.power_on(node)
     machines.shell(MANAGER, "panal backup restore " + " ".join(trial.outside.target.arguments), trial.outside.key).check(1)  # The database needs a server.
+    household.has_connected_from_outside = False
     for node in (*SERVERS, LAPTOP):
         household.join(node)
     household.run("panal backup restore; panal backup resume")

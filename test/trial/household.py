@@ -69,6 +69,7 @@ class Household:
         self.pipeline_dir = os.path.join(machines.switch.scratch, "pipeline")
         self.stack = Stack(self.new_backup_dir())
         self.transport = "wireguard"
+        self.has_connected_from_outside = False  # That is how the swarm learns the router's address.
         self.unlock_keys: list[str] = []  # The newest is first.
         self.built_version = self.deployed_version = 0
         self.chores: list[Chore] = []
@@ -107,6 +108,13 @@ class Household:
         at_home = self.machines.places[number] == "home"
         address = self.machines.address(MANAGER) if at_home else self.machines.public_address(MANAGER)
         self.run(f"panal swarm join --token {self.machines.token('worker')} {address}:2377", number)
+        self.has_connected_from_outside |= not at_home
+
+    def take_laptop_out(self) -> None:
+        if not self.has_connected_from_outside:
+            self.run(f"panal swarm update --manager-addr {self.machines.public_address(MANAGER)}", LAPTOP)
+        self.machines.move(LAPTOP, "cafe")
+        self.has_connected_from_outside = True
 
     def note_unlock_key(self) -> None:
         self.unlock_keys.insert(0, self.run("panal swarm unlock-key -q"))
