@@ -27,8 +27,10 @@ Urgency transfer_urgency(const VolumeCopy& copy, const std::string& node_id) {
 // Records that the replica has `version`. An incomplete copy counts as having nothing.
 static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion& version) {
   link.has_responded = true;
-  link.progress.snapshot = version.is_promotable ? version.snapshot : SnapshotId{};
-  link.progress.synced_at = version.is_promotable ? version.time : WallTime{};
+  const SnapshotId snapshot = version.is_promotable ? version.snapshot : SnapshotId{};
+  // The same snapshot still has every write up to the time when it was last current.
+  if (std::exchange(link.progress.snapshot, snapshot) != snapshot)
+    link.progress.synced_at = version.is_promotable ? version.time : WallTime{};
   // The latest snapshot stays current for as long as the data has not changed.
   if (version.is_promotable && version.snapshot == copy.version().snapshot)
     link.progress.synced_at = copy.synced_at();

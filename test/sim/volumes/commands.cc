@@ -63,7 +63,8 @@ void DataCommands::remove_snapshots() {
   for (VolumeCommand& removal : removals) start(std::move(removal));
 }
 
-static Task<void> export_volume(VolumeTrees* trees, std::string name, std::shared_ptr<WallTime> time) {
+static Task<void> read_tree(VolumeTrees* trees, std::string name,
+                            std::shared_ptr<std::optional<WallTime>> time) {
   const auto skip_manifest = [](std::string, std::string) -> Task<Result<>> { co_return Result<>{}; };
   WallTime exported;
   const auto read = [&](std::vector<ExportedVolume> volumes) -> Task<void> {
@@ -73,22 +74,24 @@ static Task<void> export_volume(VolumeTrees* trees, std::string name, std::share
   if (co_await trees->read(name, skip_manifest, read)) *time = exported;
 }
 
-void DataCommands::check_export(const ClusterVolume& volume) {
+std::optional<WallTime> DataCommands::export_volume(const ClusterVolume& volume) {
   world_.note("user: export " + volume.name);
-  const auto time = std::make_shared<WallTime>();
+  const auto time = std::make_shared<std::optional<WallTime>>();
   for (const auto& node : world_.nodes)
     if (node->process && node->node_id() == volume.primary)
-      node->process->scope.spawn(export_volume(&node->process->addon->volumes()->trees(), volume.name, time));
-  if (!world_.run_until([&] { return *time != WallTime{}; }, 2min))
-    return world_.violate("an export has failed");
+      node->process->scope.spawn(read_tree(&node->process->addon->volumes()->trees(), volume.name, time));
+  world_.run_until([&] { return time->has_value(); }, 2min);
+  return *time;
+}
 
-  const auto seems_older = [&](const auto& node) {
-    if (!node->process || std::ranges::count(volume.replicas, node->node_id()) == 0) return false;
-    const auto status = node->process->addon->volumes()->operations().local_status(volume.name);
-    return status && replica_synced_at(*status, node->node_id()) < *time;
-  };
-  if (!world_.run_until([&] { return std::ranges::none_of(world_.nodes, seems_older); }, 2min))
-    world_.violate("a current replica of " + volume.name + " seems older than its backup");
+bool DataCommands::reports_replica_before(const ClusterVolume& volume, WallTime time) const {
+  for (const std::string& replica : volume.replicas)
+    for (const auto& node : world_.nodes) {
+      if (!node->process || (node->node_id() != replica && node->node_id() != volume.primary)) continue;
+      const auto status = node->process->addon->volumes()->operations().local_status(volume.name);
+      if (status && replica_synced_at(*status, replica) < time) return true;
+    }
+  return false;
 }
 
 void DataCommands::add_earlier_backups() {

@@ -20,9 +20,10 @@ class DataCommands {
   // Named snapshots can keep a volume from moving.
   void remove_snapshots();
 
-  // Reads the volume as an off-site backup does. Its replicas must then know that they are as new as that
-  // backup, because the primary's reports are lost when it is removed.
-  void check_export(const ClusterVolume& volume);
+  // Reads the volume as an off-site backup does. Returns the time of that copy, or nullopt after a failure.
+  std::optional<WallTime> export_volume(const ClusterVolume& volume);
+  // Whether a replica lacks writes before that time, according to itself or to the primary.
+  bool reports_replica_before(const ClusterVolume& volume, WallTime time) const;
 
   // Fills each node's backup directory as a lost volume of the same name would have left it.
   void add_earlier_backups();

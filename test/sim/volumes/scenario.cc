@@ -73,8 +73,8 @@ class Scenario {
       check_restore_after_damage();
     if (random_.chance(0.3))
       check_removal();
-    else if (find_replicated_primary())
-      commands_.check_export(auto(store().volumes.begin()->second));
+    else
+      check_lag_after_export();
   }
 
   const sim::SimWorld& world() const { return world_; }
@@ -405,6 +405,19 @@ class Scenario {
     if (!commands_.run({kRestoreGroup, name, "kept"})) return world_.violate("a restore has failed");
     converge();
     if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
+  }
+
+  // The replicas must know that they are as new as a backup, because a removed primary's reports are lost.
+  void check_lag_after_export() {
+    if (!find_replicated_primary()) return;
+    const ClusterVolume volume = store().volumes.begin()->second;
+    const auto exported = commands_.export_volume(volume);
+    if (!exported) return world_.violate("an export has failed");
+    const auto seems_older = [&] { return commands_.reports_replica_before(volume, *exported); };
+    if (!world_.run_until([&] { return !seems_older(); }, 2min))
+      return world_.violate("a current replica seems older than a backup");
+    write_for(kWriteInterval);
+    if (world_.run_until(seems_older, kQuietTime)) world_.violate("a write has turned idle time into lag");
   }
 
   void check_removal() {
