@@ -15,7 +15,7 @@ CI = [*COMMON, *SANITIZED, "long", "traefik", "demo"]
 LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
 ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
-LAST_RELEASE = "26893338"  # CI has run clang-tidy on the files of this commit. An outdated value only costs time.
+TIDY_BASE = "474d26b7"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
 QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
 
 
@@ -50,7 +50,7 @@ class Suites:
         headers = (self.builds.plain("pch", "panal_wire"),)
         if self.level is Level.QUICK:
             return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
-        selection = f"--since {LAST_RELEASE} --limit 300" if self.level is Level.CI else "--all"
+        selection = f"--since {TIDY_BASE} --limit 300" if self.level is Level.CI else "--all"
         return [Job("tidy", "self", "test/lint/tidy_test.py", kind=Kind.TEST), Job("tidy", "sources", f"{command} {selection}", headers)]
 
     @staticmethod
