@@ -3,18 +3,19 @@
 import time
 
 from data import Data
-from doctor import Doctor
+from doctor import Doctor, Problem
 from household import Household
 from ledger import Ledger
 from machines import MANAGER
 from outside import ALERT_DELAY_SECONDS
-from probes import PasswordWatch, find_faults
+from probes import PasswordWatch, find_faults, has_slow_crash_loop
 from talk import SLOW, until
 
 # For this long, the doctor and the probes may disagree, because they notice a change at different times.
 GRACE_SECONDS = 45 * SLOW
-# Three power cuts in quick succession are a crash loop, which the doctor reports until a task has run for a minute.
-CRASH_LOOP_SECONDS = 75
+# Three power cuts in a row are a crash loop. The doctor reports it until a task has run for a minute, or for five if each
+# of the failed ones has lasted a minute.
+CRASH_LOOP_SECONDS, SLOW_CRASH_LOOP_SECONDS = 75, 315
 RECOVERY_SECONDS = 180 * SLOW
 
 
@@ -81,6 +82,13 @@ class Trial:
         began_at = time.time()
         self.household.wait(lambda: not find_faults(self.household, self.data, began_at), "all probes succeed")
 
+    def crash_loop_seconds(self, problems: list[Problem]) -> int:
+        """Returns how long these problems may outlast their cause."""
+        if not all("its tasks keep failing" in problem.message for problem in problems):
+            return 0
+        is_slow = any(has_slow_crash_loop(self.machines, problem.identity.partition("service/")[2]) for problem in problems)
+        return SLOW_CRASH_LOOP_SECONDS if is_slow else CRASH_LOOP_SECONDS
+
     def settle(self) -> None:
         """Follows the doctor's fixes until it and the probes find nothing. Nothing is repaired unless the doctor reports a problem."""
         doctor = Doctor(self.household)
@@ -99,10 +107,10 @@ class Trial:
             details = "".join(f"\n  doctor: {problem.message}" for problem in problems) + "".join(f"\n  probe: {fault}" for fault in faults)
             if not problems and now - changed_at > GRACE_SECONDS:
                 raise Violation("the doctor finds no problem, but the probes fail:" + details)
-            is_crash_loop = all("its tasks keep failing" in problem.message for problem in problems)
-            if not faults and now - changed_at > max(GRACE_SECONDS, CRASH_LOOP_SECONDS if is_crash_loop else 0):
+            recovery_seconds = 0 if faults else self.crash_loop_seconds(problems)
+            if not faults and now - changed_at > max(GRACE_SECONDS, recovery_seconds):
                 raise Violation("the doctor reports a problem, but all probes succeed:" + details)
-            if now - start > RECOVERY_SECONDS:
+            if now - start > RECOVERY_SECONDS + recovery_seconds:
                 raise Violation("the doctor's fixes do not end the problems:" + details)
             if faults:
                 doctor.fix(problems)

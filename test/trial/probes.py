@@ -3,6 +3,7 @@
 import base64
 import threading
 from collections.abc import Iterator
+from datetime import datetime, timedelta
 
 from data import Data
 from household import PASSWORD, SITE, USER, VOLUMES, Household
@@ -47,6 +48,18 @@ def swarm_faults(machines: Machines) -> Iterator[str]:
     runs = [task["CurrentState"] for task in machines.tasks("home_job", running=False) if task["CurrentState"] in ("Complete", "Failed", "Rejected")]
     if runs and runs[0] != "Complete":
         yield "the last run of the cron job has failed"
+
+
+def has_slow_crash_loop(machines: Machines, service: str) -> bool:
+    """Whether each of the last three failed tasks of a slot has lasted a minute."""
+    manager = machines.host(MANAGER)
+    service_id = manager.inspect(service, "service")["ID"]
+    lifetimes: dict[int | str, list[timedelta]] = {}
+    for task in sorted(manager.api("GET", "/tasks").expect().json, key=lambda task: task["CreatedAt"]):
+        if task["ServiceID"] == service_id and task["Status"]["State"] == "failed":
+            lifetime = datetime.fromisoformat(task["Status"]["Timestamp"]) - datetime.fromisoformat(task["CreatedAt"])
+            lifetimes.setdefault(task.get("Slot") or task["NodeID"], []).append(lifetime)
+    return any(min(slot[-3:]) >= timedelta(minutes=1) for slot in lifetimes.values())
 
 
 def site_faults(household: Household) -> Iterator[str]:
