@@ -9,12 +9,14 @@ import mmap
 import os
 import struct
 import subprocess
+import uuid
 from collections.abc import Iterator
 
 from lab import Host, LabError, until
 
 SIZE_BYTES = 4 << 30
 SECTOR_BYTES = 512
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
 FS_IOC_SHUTDOWN, SHUTDOWN_WITHOUT_FLUSH = 0x8004587D, 2  # the same for ext4 and XFS
 MKFS = {"ext4": ["mkfs.ext4", "-q", "-m", "0", "-E", "lazy_journal_init=1,assume_storage_prezeroed=1"], "xfs": ["mkfs.xfs", "-q"]}
 
@@ -40,6 +42,13 @@ class Disk:
             subprocess.run([*MKFS[self.file_system], self.image], check=True)
         os.makedirs(self.host.data_root, exist_ok=True)
         self.host.run_in("mount", "-o", "loop", self.image, self.host.data_root).check()
+
+    def renew_boot_id(self) -> None:
+        """The test hosts share a kernel. Only a new boot ID tells the daemon that its unsynced files may be damaged."""
+        path = self.image + ".boot-id"
+        with open(path, "w", encoding="ascii") as file:
+            print(uuid.uuid4(), file=file)
+        self.host.run_in("mount", "--bind", path, BOOT_ID).check()
 
     def cut_power(self) -> None:
         """Switches the host off, and discards everything that has not been synced."""

@@ -31,6 +31,7 @@ class Machines(SiteCluster):
 
     def _plug_in(self, number: int) -> None:
         self.disks[number].mount()
+        self.disks[number].renew_boot_id()
         super()._plug_in(number)
 
     def power_off(self, number: int) -> None:
