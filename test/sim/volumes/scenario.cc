@@ -7,8 +7,8 @@
 #include "agent/volumes/copy_json.h"
 #include "model/cluster_state.h"
 #include "sim/volumes/commands.h"
+#include "sim/volumes/redundancy.h"
 #include "sim/volumes/workload.h"
-#include "swarm/volumes/mounts.h"
 
 namespace panal::volume_sim {
 
@@ -191,28 +191,6 @@ class Scenario {
     converge();
   }
 
-  // After a failed copy, the replicas of a group may be on different nodes for an hour. The status says so.
-  bool has_replica_of_group(const ClusterVolume& volume) {
-    const auto group = find_shared_volumes(store(), volume).volume_ids;
-    return std::ranges::any_of(volume.replicas, [&](const std::string& node_id) {
-      return std::ranges::all_of(group, [&](const std::string& id) {
-        return std::ranges::count(store().volume(id)->replicas, node_id) > 0;
-      });
-    });
-  }
-
-  // Returns the primary of a volume that must fail over if that machine dies, or null.
-  const sim::SimNode* find_replaceable_primary(const ClusterVolume& volume) {
-    for (const std::string& id : find_shared_volumes(store(), volume).volume_ids)
-      if (!store().volume(id)->is_lease_enforced) return nullptr;
-    if (!has_replica_of_group(volume)) return nullptr;
-    for (const auto& node : world_.nodes)
-      if (node->node_id() == volume.primary &&
-          (node->role() == NodeRole::kWorker || world_.shape.managers > 2))
-        return node.get();
-    return nullptr;
-  }
-
   // Without other faults, the replicas keep up with the databases, and automatic failover does take place.
   void check_dead_primary() {
     if (!world_.violation().empty() || !world_.leader()) return;
@@ -230,7 +208,7 @@ class Scenario {
       return world_.violate("a replica is more than one interval behind");
 
     const ClusterVolume volume = store().volumes.begin()->second;
-    if (const sim::SimNode* primary = find_replaceable_primary(volume)) {
+    if (const sim::SimNode* primary = find_replaceable_primary(world_, store(), volume)) {
       faults_.cut_power(primary->index);
       const auto has_failed_over = [&] {
         return world_.leader() && store().volume(volume.meta.id)->epoch > volume.epoch;
@@ -260,7 +238,7 @@ class Scenario {
     if (!world_.violation().empty() || !world_.leader()) return nullptr;
     const std::string& primary = store().volumes.begin()->second.primary;
     for (const auto& [id, volume] : store().volumes)
-      if (volume.primary == primary && !has_replica_of_group(volume)) return nullptr;
+      if (volume.primary == primary && !has_replica_of_group(store(), volume)) return nullptr;
     return host_of(primary).disk.supports_snapshots ? &host_of(primary) : nullptr;
   }
 
