@@ -18,7 +18,7 @@ import urllib.parse
 START = os.environ.get("START", "http://site:8000/")
 SECONDS = float(os.environ.get("SECONDS_TO_SCRAPE", "10"))  # then a page is given to another client
 MOST_PAGES = int(os.environ.get("MOST_PAGES", "1000"))
-TRIES = 3
+TRIES = 7
 
 
 class Frontier:
@@ -50,8 +50,8 @@ class Frontier:
                 return  # somebody else was faster
             if "error" in found:
                 self.errors[url] += 1
-                if self.errors[url] < TRIES:  # a site that has just been started answers a moment later
-                    self.given[url] = time.monotonic() + 1
+                if self.errors[url] < TRIES:  # On a swarm, the site may start a minute after the clients.
+                    self.given[url] = time.monotonic() + 2 ** (self.errors[url] - 1)
                     return
             self.given.pop(url, None)
             if url in self.waiting:
