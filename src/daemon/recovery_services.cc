@@ -96,7 +96,8 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
     report.problems.push_back(std::move(problem));
   const auto status = read_backup_status(backups_.context());
   if (status) check_restore(status->restore, objects_.store(), report);
-  if (status) check_backup_status(*status, objects_.store(), deps_.loop.wall_now(), report);
+  if (status)
+    check_backup_status(*status, objects_.store(), deps_.swarm.node_id(), deps_.loop.wall_now(), report);
   if (const Store* store = objects_.store(); status && store)
     check_volumes_have_backups(
         *store, status->target.empty() ? BackupsConfigured::kNo : BackupsConfigured::kYes, report);

@@ -69,7 +69,7 @@ struct AlertedSwarm : IncidentFixture {
     DoctorReport report = check_swarm(swarm.store, {.now = swarm.now, .self_id = "a", .nodes = surveys});
     if (swarm.store.volume_by_name("data")) check_volumes(swarm.store, {swarm.summary()}, report);
     check_images(swarm.store, shortages, report);
-    check_backup_status(backups, &swarm.store, swarm.now, report);
+    check_backup_status(backups, &swarm.store, "a", swarm.now, report);
     ProblemHistory().record(report, swarm.now);
     problem_count = report.problems.size();
     pass(duration, report.problems);
@@ -294,6 +294,32 @@ TEST_CASE_FIXTURE(AlertedSwarm, "incidents: a disk explains failing tasks only i
     survey.problems.at(0).extent = ProblemExtent::kUnknown;
     watch(1h);
     CHECK(sent_objects() == "node/a;service/web;");
+  }
+}
+
+TEST_CASE_FIXTURE(AlertedSwarm, "incidents: only the leader's full disk explains a failed backup") {
+  const auto fill_disk = [this](const std::string& node) {
+    surveys[node].status = NodeSurvey::Status::kChecked;
+    surveys[node].problems = check_host(HostFacts{.storage = {.space = DiskSpace{9LL << 30, 0}}});
+  };
+  backups.target = "/mnt/backups";
+  backups.state.last = {.finished = swarm.now, .error = "no space left on device"};
+
+  SUBCASE("the leader's disk is full") {
+    fill_disk("a");
+    watch(1h);
+    CHECK(sent_objects() == "node/a backups;");
+  }
+  SUBCASE("another node's disk is full") {
+    fill_disk("b");
+    watch(1h);
+    CHECK(sent.size() == 2);
+  }
+  SUBCASE("the target is full, too") {
+    fill_disk("a");
+    backups.state.last.is_target_full = true;
+    watch(1h);
+    CHECK(sent.size() == 2);
   }
 }
 

@@ -47,8 +47,8 @@ static ProblemCauses find_gap_causes(const std::vector<BackupGap>& gaps, const S
 }
 
 // A failed and a partial backup are one problem, because one cause can produce either.
-static Problem describe_incomplete(const BackupState& state, const Store* store, WallTime now,
-                                   const DoctorReport& report) {
+static Problem describe_incomplete(const BackupState& state, const Store* store, const std::string& self_id,
+                                   WallTime now, const DoctorReport& report) {
   const BackupAttempt& last = state.last;
   Problem problem = backup_problem(ProblemKind::kBackupFailed, "", "Remove the cause, and back up again.",
                                    {"panal backup now"});
@@ -57,9 +57,9 @@ static Problem describe_incomplete(const BackupState& state, const Store* store,
   if (!last.error.empty()) {
     problem.message =
         fmt::format("The last backup has failed: {}. {}", last.error, describe_last_complete(state, now));
-    problem.fix =
-        "Make the target work again, or give it new credentials or another address with `panal backup "
-        "target`. Then back up again.";
+    problem.fix += " If the target needs new credentials or another address, use `panal backup target`.";
+    // Only the leader sends alerts. It writes each backup's index, through restic's cache on its disk.
+    if (!last.is_target_full) problem.caused_by = {ProblemSubject::disk(self_id)};
     return problem;
   }
 
@@ -134,7 +134,8 @@ static Problem describe_inconsistent(const BackupStatus& status) {
   return problem;
 }
 
-void check_backup_status(const BackupStatus& status, const Store* store, WallTime now, DoctorReport& report) {
+void check_backup_status(const BackupStatus& status, const Store* store, const std::string& self_id,
+                         WallTime now, DoctorReport& report) {
   if (status.target.empty()) return;
   const BackupState& state = status.state;
   std::vector<Problem>& problems = report.problems;
@@ -159,7 +160,7 @@ void check_backup_status(const BackupStatus& status, const Store* store, WallTim
   if (state.last.finished == WallTime{})
     report.notes.push_back("The first backup to " + status.target + " has not finished yet.");
   else if (!state.last.is_complete())
-    problems.push_back(advise_on_space(describe_incomplete(state, store, now, report), state.last));
+    problems.push_back(advise_on_space(describe_incomplete(state, store, self_id, now, report), state.last));
   else if (now - status.next > kOverdueAge)
     problems.push_back(
         backup_problem(ProblemKind::kBackupOverdue,

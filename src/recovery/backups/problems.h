@@ -7,6 +7,7 @@
 namespace panal {
 
 // `store` is null outside a swarm. `report` must already have the problems of the nodes' disks.
-void check_backup_status(const BackupStatus& status, const Store* store, WallTime now, DoctorReport& report);
+void check_backup_status(const BackupStatus& status, const Store* store, const std::string& self_id,
+                         WallTime now, DoctorReport& report);
 
 }  // namespace panal

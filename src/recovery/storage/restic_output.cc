@@ -71,6 +71,12 @@ static bool says_target_is_full(const std::string& line) {
                       {"no space left", "quota exceeded", "quotaexceeded", "cap exceeded", "minimum free d"});
 }
 
+// Users do not know the path, which is that of restic's sandbox.
+static bool says_cache_is_full(const std::string& line) {
+  return line.contains(fmt::format(" {}/", kResticCacheDir)) &&
+         contains_any(line, {"no space left", "quota exceeded"});
+}
+
 static bool says_files_have_vanished(const std::vector<std::string>& lines) {
   const auto is_warning = [](const std::string& line) {
     return line.contains("source file could not be read");
@@ -108,6 +114,7 @@ Error explain_restic_error(Error error) {
   if (error.message.starts_with("unknown flag")) error.reason = &kUnknownResticFlag;
   if (std::ranges::any_of(lines, says_target_is_full)) error.reason = &kTargetFull;
   if (says_files_have_vanished(lines)) error.reason = &kFilesVanished;
+  const bool is_cache_full = std::ranges::any_of(lines, says_cache_is_full);
 
   // The first lines have the cause, and the last one restic's conclusion.
   if (lines.size() > kMaxResticErrorLines)
@@ -117,7 +124,7 @@ Error explain_restic_error(Error error) {
     line = to_utf8(line.substr(0, kMaxResticLineBytes));
   }
   error.message = lines.empty() ? "restic has failed without a message" : join(lines, "; ");
-  return error;
+  return is_cache_full ? wrap("the disk of the data root is full", std::move(error)) : error;
 }
 
 void RestoreErrors::append(std::string_view data) {

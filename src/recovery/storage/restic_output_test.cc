@@ -42,6 +42,15 @@ TEST_CASE("restic output: a full disk of the node is not a full target") {
     CHECK(!explained(text).is(kTargetFull));
 }
 
+TEST_CASE("restic output: a full cache is named as the data root") {
+  CHECK(explained("write /cache/restic-temp-pack-1: no space left on device").message ==
+        "the disk of the data root is full: write /cache/restic-temp-pack-1: no space left on device");
+  for (const char* text :
+       {"write /repository/locks/1-tmp-2: no space left on device",
+        "write /restore/data/cache/a: no space left on device", "open /cache/index/1: permission denied"})
+    CHECK(explained(text).message == text);
+}
+
 TEST_CASE("restic output: retries are reported once") {
   CHECK(explained(
             "Save(<data/1>) returned error, retrying after 1s: disk full\n"

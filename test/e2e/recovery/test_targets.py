@@ -154,6 +154,20 @@ class TargetTest(RecoveryCase):
         self.back_up()
         self.assertEqual(self.panal("backup", "restore", "--volume", "notes", "--path", "note").check().out, "two\n")
 
+    def test_a_full_data_root_is_not_a_fault_of_the_target(self):
+        host = self.cluster.host(1)
+        in_daemon = ("nsenter", "-m", "-t", str(host.engine_pid), "sh", "-ec")
+        disk, cache = host.scratch + "/disk", host.data_root + "/backup-cache"
+        host.run_in(*in_daemon, f"mkdir -p {disk} {cache}; mount -t tmpfs -o size=30m none {disk}; mkdir {disk}/cache; mount --bind {disk}/cache {cache}").check()
+        self.set_target(self.storage.directory())
+        host.run_in(*in_daemon, f"cat /dev/zero > {disk}/filler").check(1)
+        self.panal("backup", "check").check()
+        self.assertIn("the disk of the data root is full", self.panal("backup", "now").check(1).err)
+        self.assertIn("the disk of the data root is full", self.problems()["backup-failed"]["Message"])
+        host.run_in(*in_daemon, f"rm {disk}/filler").check()
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
 
 @unittest.skipUnless(HAS_CURRENT_PROGRAMS, "the current restic needs micromamba")
 class CurrentResticTest(TargetTest):
