@@ -33,7 +33,7 @@ class BackupRun {
     if (const BackupSummary* newest = find_newest_own(backups)) {
       CO_TRY(previous, co_await archive_.read_manifest(newest->id));
     }
-    auto forgotten = apply_decisions(decisions, previous);
+    auto forgotten = apply_decisions(decisions, context_.objects.store(), previous);
     const WallTime time = context_.loop.wall_now();
     const NodeRequest list_request = make_list_request(context_, settings_);
     service_labels_ = list_request.service_labels;

@@ -22,7 +22,21 @@ static void follow_replaced_data(const ItemDecision& restore, BackupItem& replac
   replaced.owners.clear();
 }
 
+// A machine that has joined again has a new node ID, and its records still have the former one. Only the
+// origin shows that the restore has replaced their data.
+static void follow_data_of_former_nodes(const ItemDecision& restore, const BackupItem& restored,
+                                        const Store* store, const std::map<ItemPlace, BackupItem*>& current) {
+  if (!restored.is_per_node() || restore.origin == DataOrigin{}) return;
+  for (auto next = current.lower_bound({restored.kind, restored.name, ""}); next != current.end(); ++next) {
+    const auto& [kind, name, node_id] = next->first;
+    if (kind != restored.kind || name != restored.name) break;
+    if (node_id != restored.node_id && !(store && store->node(node_id)))
+      follow_replaced_data(restore, *next->second);
+  }
+}
+
 std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
+                                                                const Store* store,
                                                                 BackupManifest& previous) {
   std::map<std::string, BackupItem*> by_id;
   std::map<ItemPlace, BackupItem*> current;
@@ -41,7 +55,8 @@ std::map<std::string, std::vector<std::string>> apply_decisions(const std::vecto
     } else if (decision.snapshot.empty()) {
       if (!record->has_vanished()) record->loss = DataLoss::kNotRestored;
     } else if (decision.snapshot == record->copy.snapshot) {
-      if (current[place_of(*record)] == record) current.erase(place_of(*record));
+      if (const auto own = current.find(place_of(*record)); own != current.end() && own->second == record)
+        current.erase(own);
       record->node_id = decision.node_id;
       record->origin = decision.origin;
       record->loss = DataLoss::kNone;
@@ -50,6 +65,7 @@ std::map<std::string, std::vector<std::string>> apply_decisions(const std::vecto
       dropped.erase(record->id);
       if (BackupItem* replaced = std::exchange(current[place_of(*record)], record))
         follow_replaced_data(decision, *replaced);
+      follow_data_of_former_nodes(decision, *record, store, current);
     }
   }
   std::erase_if(previous.items, [&dropped](const BackupItem& item) { return dropped.contains(item.id); });

@@ -5,12 +5,13 @@
 #pragma once
 #include "model/backup_settings.h"
 #include "recovery/node/messages.h"
+#include "store/store.h"
 
 namespace panal {
 
-// Returns the names of the forgotten items, by node ID.
+// Returns the names of the forgotten items, by node ID. `store` is null outside a swarm.
 std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
-                                                                BackupManifest& previous);
+                                                                const Store* store, BackupManifest& previous);
 
 // Several records share a place if all but one have vanished.
 using ItemPlace = std::tuple<BackupKind, std::string, std::string>;

@@ -1,5 +1,7 @@
 #include "recovery/backups/plan.h"
 
+#include "recovery/backups/item_records.h"
+
 namespace panal {
 
 static NodeSurveyResult surveyed(const std::string& node, std::vector<NodeInventory::Entry> entries) {
@@ -30,6 +32,29 @@ TEST_CASE("backup plan: a removed node's volume keeps its copy, also beside a ne
   const BackupManifest manifest = plan_backup(&store, {surveyed("a", {{{.name = "db"}}})}, previous).manifest;
   CHECK(manifest.items.at(1).copy.snapshot == "0123abcd");
   CHECK(manifest.items.at(1).loss == DataLoss::kNodeGone);
+}
+
+TEST_CASE("backup plan: a restore on a machine that has joined again keeps the copy of what it replaces") {
+  Store store;
+  store.nodes["new"];
+  store.nodes["clone"];
+  const DataOrigin directory{.created = WallTime(1h), .inode = "7"};
+  const auto bind = [&](const std::string& id, const std::string& node_id) {
+    return BackupItem{.kind = BackupKind::kBind,
+                      .name = "/srv/shop",
+                      .node_id = node_id,
+                      .copy = {id, {}, 1},
+                      .id = id,
+                      .origin = directory};
+  };
+  BackupManifest previous;
+  previous.items = {bind("restored", "lost"), bind("replaced", "former"), bind("cloned", "clone")};
+  previous.items[0].loss = DataLoss::kNodeGone;
+  apply_decisions({{.item_id = "restored", .snapshot = "restored", .node_id = "new", .origin = directory}},
+                  &store, previous);
+  CHECK(previous.items[0].loss == DataLoss::kNone);
+  CHECK(previous.items[1].loss == DataLoss::kOverwritten);
+  CHECK(previous.items[2].loss == DataLoss::kNone);
 }
 
 TEST_CASE("backup plan: daily backups read all files every 30 days") {

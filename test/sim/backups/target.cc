@@ -47,7 +47,7 @@ bool Target::upload(Site& site, BackupPlan& plan, size_t index) {
 
 bool Target::back_up(Site& site) {
   BackupManifest previous = newest(site) ? newest(site)->manifest : BackupManifest{};
-  apply_decisions(site.decisions, previous);
+  apply_decisions(site.decisions, &site.store, previous);
   BackupPlan plan = plan_backup(&site.store, site.survey(), previous);
   bool has_room = true;
   for (const auto& [node_id, indices] : plan.uploads)
