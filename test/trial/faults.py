@@ -79,8 +79,13 @@ def damage_and_verify(trial: Trial, node: int) -> None:
 
 def fill_disk(trial: Trial, random: Random) -> None:
     node = random.choice(trial.machines.numbers)
+
+    def repair() -> None:
+        trial.machines.disks[node].remove_filler()
+        if node == MANAGER:
+            trial.household.manager_disk_freed_at = time.time()
     trial.machines.disks[node].fill()
-    trial.household.chores.append(Chore(f"the disk of node{node} is full", trial.machines.disks[node].remove_filler))
+    trial.household.chores.append(Chore(f"the disk of node{node} is full", repair))
 
 
 def destroy_disk(trial: Trial, node: int) -> None:

@@ -73,6 +73,7 @@ class Household:
         self.unlock_keys: list[str] = []  # The newest is first.
         self.built_version = self.deployed_version = 0
         self.chores: list[Chore] = []
+        self.manager_disk_freed_at = 0.0
 
     def set_up(self) -> None:
         self.run("panal swarm init --transport wireguard --autolock --dispatcher-heartbeat 3s")

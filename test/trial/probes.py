@@ -74,6 +74,14 @@ def site_faults(household: Household) -> Iterator[str]:
             yield f"node{node} runs the site's versions {versions} instead of {household.deployed_version}"
 
 
+def has_full_disk_failed_last_backup(household: Household) -> bool:
+    """Such a backup leaves nothing at the target."""
+    if not household.manager_disk_freed_at:
+        return False
+    last = household.backup_status()["State"]["Last"]
+    return bool(last["Error"]) and last["StartedAt"] / 1e9 < household.manager_disk_freed_at
+
+
 def data_faults(household: Household, data: Data, since: float) -> Iterator[str]:
     if data.database_node() is None:
         yield "the database does not accept requests"
@@ -81,6 +89,8 @@ def data_faults(household: Household, data: Data, since: float) -> Iterator[str]
         yield "a replica has not caught up"
     if household.outside.key and not household.outside.has_complete_backup():
         yield "the newest off-site backup is not complete"
+    if has_full_disk_failed_last_backup(household):
+        yield "the last backup has failed while the manager's disk was full"
     for volume in VOLUMES:
         if household.volume_status(volume).get("Diverged"):
             yield f"{volume} has diverged data"
