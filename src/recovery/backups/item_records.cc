@@ -90,16 +90,18 @@ std::optional<BackupItem> ItemRecords::take(const BackupItem& current, bool is_r
                       record.copy.time);
   };
   // A restore may have put another item's data under the origin of a vanished one.
-  const BackupItem* present = find(current);
-  const DataOrigin taken = present && !present->has_vanished() ? present->origin : DataOrigin{};
+  std::vector<DataOrigin> taken;
+  for (auto [next, end] = records_.equal_range(place_of(current)); next != end; ++next)
+    if (const BackupItem& record = next->second.record;
+        !record.has_vanished() && record.origin != DataOrigin{})
+      taken.push_back(record.origin);
   std::optional<BackupItem> best;
   for (auto [next, end] = records_.equal_range(place_of(current)); next != end;) {
     auto& [record, cause] = next->second;
     cause = compare_origins(record, current.origin, is_replaceable);
     if (cause == DataLoss::kNone && current.is_empty && record.has_data()) cause = DataLoss::kEmptied;
-    if (record.has_vanished()
-            ? !has_returned(record, current) || (taken != DataOrigin{} && taken == record.origin)
-            : cause != DataLoss::kNone) {
+    if (record.has_vanished() ? !has_returned(record, current) || std::ranges::count(taken, record.origin) > 0
+                              : cause != DataLoss::kNone) {
       ++next;
       continue;
     }

@@ -57,6 +57,25 @@ TEST_CASE("backup plan: a restore on a machine that has joined again keeps the c
   CHECK(previous.items[2].loss == DataLoss::kNone);
 }
 
+TEST_CASE("backup plan: a restore onto a disk that has returned keeps the disk's last copy") {
+  const Store store;
+  const DataOrigin mount_point{.created = WallTime(1h), .mounts = {"/"}},
+      disk{.created = WallTime(2h), .mounts = {"/mnt/usb"}};
+  const auto bind = [](const std::string& snapshot, const DataOrigin& origin) {
+    return BackupItem{.kind = BackupKind::kBind,
+                      .name = "/mnt/usb",
+                      .node_id = "a",
+                      .copy = {snapshot, {}, 1},
+                      .origin = origin};
+  };
+  BackupManifest previous;
+  previous.items = {bind("mount point", mount_point), bind("disk", disk), bind("restored", disk)};
+  previous.items[1].loss = DataLoss::kUnmounted;
+  const auto items = plan_backup(&store, {surveyed("a", {{bind("", disk)}})}, previous).manifest.items;
+  CHECK(items.at(0).copy.snapshot == "restored");
+  CHECK(std::ranges::any_of(items, [](const BackupItem& item) { return item.copy.snapshot == "disk"; }));
+}
+
 TEST_CASE("backup plan: daily backups read all files every 30 days") {
   const Store store;
   BackupManifest previous;
