@@ -30,6 +30,10 @@ bool has_started(const RestoreItem& entry) {
   return entry.step == RestoreStep::kDone || entry.step == RestoreStep::kRunning;
 }
 
+bool have_all_started(const ItemGroup& group) {
+  return std::ranges::all_of(group.entries, [](const RestoreItem* entry) { return has_started(*entry); });
+}
+
 class LocalPlacer {
  public:
   LocalPlacer(const Store& store, const FormerNodes& former, const std::string& own_id)
@@ -44,6 +48,9 @@ class LocalPlacer {
           node && entry->step == RestoreStep::kPending && !entry->item.is_node_image)
         reserved_.emplace(hold_key(entry->item), node->meta.id);
     std::list<ItemGroup> groups = form_groups(entries);
+    for (const ItemGroup& group : groups)
+      if (group.slots.size() > 1 && !have_all_started(group))
+        shared_slots_.insert(group.slots.begin(), group.slots.end());
     groups.remove_if([this](ItemGroup& group) { return place_if_bound(group); });
 
     // Those with fewer choices come first, and those that no service needs come last.
@@ -151,8 +158,7 @@ class LocalPlacer {
     for (const RestoreItem* entry : group.entries)
       if (has_started(*entry) && store_.node(entry->node_id) && !group.services.empty())
         return settle(group, *store_.node(entry->node_id));
-    if (std::ranges::all_of(group.entries, [](const RestoreItem* entry) { return has_started(*entry); }))
-      return true;
+    if (have_all_started(group)) return true;
     if (const std::string reason = former_.explain_wait(old_id); !reason.empty()) return block(group, reason);
 
     const Node* successor = former_.successor(old_id);
@@ -271,7 +277,14 @@ class LocalPlacer {
     return nodes;
   }
 
+  // Data that the slot shares with other tasks decides its node, because their constraints apply too.
+  bool awaits_shared_data(const ItemGroup& group) const {
+    return group.slots.size() == 1 && shared_slots_.contains(*group.slots.begin()) &&
+           !slot_nodes_.contains(*group.slots.begin());
+  }
+
   bool place_freely(ItemGroup& group, Pass pass) {
+    if (awaits_shared_data(group)) return false;
     std::set<std::string> wanting;
     const auto add_nodes = [&](const Service& service, uint64_t slot) {
       for (const ClusterTask* task : tasks_of(service, slot))
@@ -301,10 +314,11 @@ class LocalPlacer {
     const bool has_conflict = std::ranges::any_of(store_.nodes, [&](const auto& entry) {
       return accepts(group, entry.second) && is_taken(group, entry.second);
     });
+    std::string reason = explain_unplaced(find_awaited(group));
+    if (awaits_shared_data(group)) reason = "it follows the data that its service shares with another task";
+    if (has_conflict && feasible.empty()) reason = explain_conflict();
     for (RestoreItem* entry : group.entries)
-      if (!has_started(*entry))
-        defer_item(*entry, has_conflict && feasible.empty() ? explain_conflict()
-                                                            : explain_unplaced(find_awaited(group)));
+      if (!has_started(*entry)) defer_item(*entry, reason);
     if (has_conflict || group.slots.size() > 1 || feasible.size() <= kMaxNodesInHold)
       restrict_slots(group, feasible);
   }
@@ -316,6 +330,7 @@ class LocalPlacer {
   // A successor keeps these for its former node's items, until they have a place.
   std::set<std::pair<std::string, std::string>> reserved_;
   std::map<BackupOwner, const Node*> slot_nodes_;
+  std::set<BackupOwner> shared_slots_;  // of the unfinished groups that have several
   RestoreHolds holds_;
 };
 

@@ -80,6 +80,34 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a volume without a copy keeps i
   CHECK(!is_held(restore));
 }
 
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a slot's own volume follows the one that it shares") {
+  const auto add_stopped_service = [this](const std::string& name, const std::vector<std::string>& volumes) {
+    Service service;
+    service.meta.id = service.spec.name = name;
+    service.spec.replicas = 0;
+    for (const std::string& volume : volumes) {
+      Mount& mount = service.spec.task.container.mounts.emplace_back();
+      mount.type = "volume";
+      mount.source = volume;
+    }
+    put(Kind::kService, service);
+  };
+  add_stopped_service("free", {"shared", "own"});
+  add_stopped_service("pinned", {"shared"});
+  store.services["pinned"].spec.task.placement.constraints = {"node.labels.disk==ssd"};
+  manifest.items = {{.name = "own", .node_id = "old1", .copy = {"0123abcd", {}, 1}, .owners = {{"free", 1}}},
+                    {.name = "shared",
+                     .node_id = "old2",
+                     .copy = {"4567abcd", {}, 1},
+                     .owners = {{"free", 1}, {"pinned", 1}}}};
+  RestoreState restore = begin_restore(manifest, &store);
+  place_items(&store, "a", "a", restore);
+  for (const RestoreItem& entry : restore.items) CHECK(entry.step == RestoreStep::kWaiting);
+  store.nodes["b"].spec.labels["disk"] = "ssd";
+  place_items(&store, "a", "a", restore);
+  for (const RestoreItem& entry : restore.items) CHECK(entry.node_id == "b");
+}
+
 TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a worker's own bind mount is written to no other node") {
   manifest.items = {{.kind = BackupKind::kBind, .name = "/root/.ssh", .node_id = "b", .copy = {"0123abcd"}}};
   manifest.items.push_back({.name = "data-2",
