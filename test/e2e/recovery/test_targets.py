@@ -162,6 +162,7 @@ class TargetTest(RecoveryCase):
         self.set_target(self.storage.directory())
         host.run_in(*in_daemon, f"cat /dev/zero > {disk}/filler").check(1)
         self.panal("backup", "check").check()
+        host.run_in(*in_daemon, f"cat /dev/zero >> {disk}/filler").check(1)  # The first backup's expiry may have freed some space.
         self.assertIn("the disk of the data root is full", self.panal("backup", "now").check(1).err)
         self.assertIn("the disk of the data root is full", self.problems()["backup-failed"]["Message"])
         host.run_in(*in_daemon, f"rm {disk}/filler").check()
