@@ -42,6 +42,7 @@ NodeIngress::NodeIngress(Deps deps)
     return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current();
   };
   proxy_.container().adopt();
+  deps_.networks.set_proxy(*this);
 }
 
 // A new drain hold must reach the leader at once. A worker whose routes have changed needs another pass for
@@ -379,6 +380,19 @@ bool NodeIngress::may_forward_to(const std::string& task_id) const {
   // Until its servers have been read, the proxy may have any task.
   return !proxy_.servers().is_known() ||
          std::ranges::count(proxy_.servers_in_use(), task_id, &ProxyServer::task_id) > 0;
+}
+
+std::set<std::string> NodeIngress::proxied_addresses() const {
+  std::set<std::string> addresses;
+  if (!proxy_.container().is_running()) return addresses;
+  for (const ProxyServer& server : proxy_.servers_in_use()) addresses.insert(server.target.address);
+  // A reload that is in progress gives these to the new worker.
+  for (const auto& [route_id, servers] : targets_.servers)
+    for (const ProxyServer& server : servers) addresses.insert(server.target.address);
+  // A route that names an address is meant for whichever container has it.
+  for (const HttpRoute& route : routes_.routes())
+    for (const auto& [host, port] : route.upstreams) addresses.erase(host);
+  return addresses;
 }
 
 Duration NodeIngress::drain_hold() const {

@@ -25,7 +25,7 @@ struct RouteMetrics {
   size_t server_count = 0;
 };
 
-class NodeIngress {
+class NodeIngress final : private ProxiedAddresses {
  public:
   struct Deps {
     Loop& loop;
@@ -73,6 +73,7 @@ class NodeIngress {
   Task<std::vector<RouteMetrics>> metrics();
 
  private:
+  std::set<std::string> proxied_addresses() const override;
   Task<void> run();
   void wake();
   ProxyInstance::Callbacks proxy_callbacks();

@@ -39,7 +39,8 @@ std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) con
 }
 
 // Chooses an address of one IP version: `requested` if it is set, or else `previous` if it is free, or else
-// the lowest free one. It reserves nothing.
+// the lowest free one, as in Docker. One to which the ingress proxy may still send requests comes last. It
+// reserves nothing.
 Result<AddressAllocator::Allocation> AddressAllocator::allocate(const Network& network, bool ipv6,
                                                                 const std::string& requested,
                                                                 const std::string& previous) const {
@@ -75,9 +76,14 @@ Result<AddressAllocator::Allocation> AddressAllocator::allocate(const Network& n
   if (const auto ip = parse_ip(previous); ip && !used.contains(*ip))
     for (const auto& choice : choices)
       if (choice.range.contains(*ip)) return Allocation{*ip, choice.pool};
-  for (const auto& choice : choices)
-    if (const auto ip = find_free_ip(choice.subnet, choice.range, used, {}))  // The lowest, as in Docker.
-      return Allocation{*ip, choice.pool};
+  std::set<IpAddress> used_or_proxied = used;
+  if (hooks_.proxy && !ipv6)
+    for (const auto& address : hooks_.proxy->proxied_addresses())
+      if (const auto ip = parse_ip(address)) used_or_proxied.insert(*ip);
+  for (const auto* skipped : {&used_or_proxied, &used})
+    for (const auto& choice : choices)
+      if (const auto ip = find_free_ip(choice.subnet, choice.range, *skipped, {}))
+        return Allocation{*ip, choice.pool};
   return fail(Code::kForbidden, std::string("no available IPv") + (ipv6 ? "6" : "4") +
                                     " addresses on this network's address pools: " + network.name + " (" +
                                     network.id + ")");

@@ -33,6 +33,15 @@ class StaticAllocations {
   virtual std::set<std::pair<std::string, uint16_t>> static_ports() const = 0;
 };
 
+// The ingress proxy learns of a stopped container only after a delay. A container that got its address in the
+// meantime would receive its requests.
+class ProxiedAddresses {
+ public:
+  virtual ~ProxiedAddresses() = default;
+  // Returns the addresses to which the proxy may still send the requests of a particular container.
+  virtual std::set<std::string> proxied_addresses() const = 0;
+};
+
 // The attachment of a standalone container to an attachable swarm network.
 struct ClusterAttachment {
   std::string network;  // The network's name.
@@ -63,6 +72,7 @@ class SwarmNetworking {
 struct NetworkHooks {
   const LinkResolver* links = nullptr;
   const StaticAllocations* static_allocations = nullptr;
+  const ProxiedAddresses* proxy = nullptr;
   SwarmNetworking* swarm = nullptr;
 };
 

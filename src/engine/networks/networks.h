@@ -28,6 +28,7 @@ class Networks {
     hooks_.links = &links;
     hooks_.static_allocations = &allocations;
   }
+  void set_proxy(const ProxiedAddresses& proxy) { hooks_.proxy = &proxy; }
   void set_swarm(SwarmNetworking& swarm) { hooks_.swarm = &swarm; }
 
   const NetworkRegistry& registry() const { return registry_; }
