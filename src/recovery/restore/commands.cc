@@ -90,7 +90,10 @@ static void write_restore(const BackupContext& context, const BackupArchive& arc
   settings.requested_backup = settings.requested_check = settings.requested_removal = 0;
   edit.put(settings);
   edit.put(restore);
-  edit.remove(BackupState::kObjectId);
+  BackupState state{.target = settings.target.url};
+  for (const BackupSummary& backup : chosen.all)
+    if (backup.is_complete && settings.owns(backup)) state.last_complete = backup.time;
+  edit.put(state);
   edit.remove(BackupDecisions::kObjectId);
   edit.remove(AlertState::kObjectId);
   if (auto alerts = edit.get<AlertSettings>(); alerts && !alerts->heartbeat.empty()) {

@@ -36,6 +36,7 @@ class MachineTest(RecoveryCase):
             self.assertIn(text, status)
         self.assertEqual(self.problems(), {})
         expected = {volume: self.shell(volume, LISTING) for volume in ("plain", "pooled")}
+        last_complete = self.status()["State"]["LastCompleteAt"]
 
         self.assertFails(self.panal("backup", "target", target.url, node=2), "another swarm or machine", "panal backup restore " + target.url)
         self.assertFails(self.panal("backup", "restore", target.url, node=2, stdin="PANAL-" + "0" * 32), "recovery key does not open")
@@ -53,6 +54,7 @@ class MachineTest(RecoveryCase):
         self.assertNotIn("before-restore", self.panal("volume", "snapshots", "pooled", node=2).out + self.panal("volume", "ls", node=2).out)
         self.assertFails(self.panal("backup", "now", node=2), "paused")
         self.assertEqual(self.problems(2)["backup-paused"]["Commands"], ["panal backup resume"])
+        self.assertEqual(self.status(2)["State"].get("LastCompleteAt"), last_complete)
         self.panal("backup", "resume", node=2).check()
         self.back_up(node=2)
         self.assertEqual(self.problems(2), {})
