@@ -122,6 +122,11 @@ TEST_CASE("fact observer: a task is observed only while a port in the mesh or a 
   f.routes.update(routes, {});
   f.advance(1s);
   CHECK(f.facts().tasks.contains("task"));
+
+  routes[0].port = 0;  // The image exposes no port either.
+  f.routes.update(routes, {});
+  f.advance(1s);
+  CHECK(f.facts().tasks.contains("task"));
 }
 
 TEST_CASE("fact observer: a named volume is listed while it has a file") {

@@ -156,6 +156,13 @@ void FactObserver::update_entries() {
   for (auto& [id, entry] : entries_) update_port_watch(live_container(id), entry);
 }
 
+// Returns the ID under which RoutedPorts knows the container.
+static const std::string& routed_id_of(const Container& container) {
+  const auto service = container.config.labels.find(kServiceLabel);
+  const bool is_task = container.managed_by_swarm && service != container.config.labels.end();
+  return is_task ? service->second : container.id;
+}
+
 // Starts, updates or ends the watch on the container's ports.
 void FactObserver::update_port_watch(const LiveContainer& live, Entry& entry) {
   const Container& container = live.record;
@@ -168,7 +175,7 @@ void FactObserver::update_port_watch(const LiveContainer& live, Entry& entry) {
   ExpectedPorts expected{host_published_ports(container), routed_ports(container), entry.ready_since};
   if (const auto task = task_ports_.find(task_id_of(container)); task != task_ports_.end())
     expected.published.insert(task->second.begin(), task->second.end());
-  else if (expected.published.empty() && expected.routed.empty())
+  else if (expected.published.empty() && !deps_.routes.has_route(routed_id_of(container)))
     return entry.ports.reset();
 
   if (!entry.ports) entry.ports.emplace(deps_.loop.now());
@@ -184,9 +191,7 @@ bool FactObserver::has_visible_sockets(const Container& container) const {
 }
 
 std::set<uint16_t> FactObserver::routed_ports(const Container& container) const {
-  const auto service = container.config.labels.find(kServiceLabel);
-  const bool is_task = container.managed_by_swarm && service != container.config.labels.end();
-  return deps_.routes.of(is_task ? service->second : container.id, container.config);
+  return deps_.routes.of(routed_id_of(container), container.config);
 }
 
 std::set<std::string> FactObserver::mounted_volumes() const {

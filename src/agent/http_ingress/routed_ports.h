@@ -16,6 +16,8 @@ class RoutedPorts {
               const std::map<std::string, std::string>& container_sources);
   // `id` is that of a task's service, or of a standalone container.
   std::set<uint16_t> of(const std::string& id, const ContainerConfig& config) const;
+  // This is also true if of() is empty, because neither the route nor the image determines the port.
+  bool has_route(const std::string& id) const { return ports_.contains(id); }
   bool has_external_route(const std::string& container_id) const { return external_.contains(container_id); }
 
   Signal<> changed;

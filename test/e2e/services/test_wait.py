@@ -38,6 +38,23 @@ class WaitTest(SwarmCase):
         self.assertFails(brief, "its tasks keep exiting with code 0", "  | usage")
 
 
+class RouteWithoutPortTest(OwnClusterCase):
+    long = True
+    managers, workers = 1, 1
+    images = ("echo",)
+
+    def test_an_image_with_two_exposed_ports_is_rolled_back(self):
+        """Only the worker has the new image, so the manager cannot reject it."""
+        stack = """services: {web: {image: '%s', stop_grace_period: 1s, deploy: {labels: {panal.ingress: shop.test tls=off},
+                   placement: {constraints: [node.role==worker]}, update_config: {monitor: 1s}}}}"""
+
+        def deploy(image):
+            return panal(self.cluster.host(1), "stack", "deploy", "--atomic", "-c", "-", "shop", input=(stack % image).encode())
+        self.assertCode(deploy("echo"), 0)
+        panal(self.cluster.host(2), "build", "-q", "-t", "web:2", "-", input=b"FROM echo\nEXPOSE 9113\n").check()
+        self.assertFails(deploy("web:2"), "a route must name its port", code=2)
+
+
 class LeaderChangeTest(OwnClusterCase):
     long = True
     managers, workers = 3, 0
