@@ -309,14 +309,28 @@ class LocalPlacer {
            "and --to";
   }
 
+  std::string explain_no_node(const ItemGroup& group) const {
+    if (awaits_shared_data(group))
+      return fmt::format(
+          "it follows the data that service {} shares with another task, and \"panal backup status\" says "
+          "why that waits",
+          group.services.front()->spec.name);
+    const Service* awaited = find_awaited(group);
+    // A stopped service has no task whose problem would name the cause.
+    for (const Service* service : group.services)
+      if (!awaited && std::ranges::none_of(store_.nodes, [service](const auto& entry) {
+            return satisfies_placement(service->spec.task, entry.second);
+          }))
+        return fmt::format("no node satisfies the placement constraints of service {}", service->spec.name);
+    return explain_unplaced(awaited);
+  }
+
   void defer_unplaced(ItemGroup& group) {
     const std::vector<const Node*> feasible = find_feasible(group);
     const bool has_conflict = std::ranges::any_of(store_.nodes, [&](const auto& entry) {
       return accepts(group, entry.second) && is_taken(group, entry.second);
     });
-    std::string reason = explain_unplaced(find_awaited(group));
-    if (awaits_shared_data(group)) reason = "it follows the data that its service shares with another task";
-    if (has_conflict && feasible.empty()) reason = explain_conflict();
+    const std::string reason = has_conflict && feasible.empty() ? explain_conflict() : explain_no_node(group);
     for (RestoreItem* entry : group.entries)
       if (!has_started(*entry)) defer_item(*entry, reason);
     if (has_conflict || group.slots.size() > 1 || feasible.size() <= kMaxNodesInHold)

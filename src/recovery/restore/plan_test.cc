@@ -102,7 +102,11 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a slot's own volume follows the
                      .owners = {{"free", 1}, {"pinned", 1}}}};
   RestoreState restore = begin_restore(manifest, &store);
   place_items(&store, "a", "a", restore);
-  for (const RestoreItem& entry : restore.items) CHECK(entry.step == RestoreStep::kWaiting);
+  for (const RestoreItem& entry : restore.items) {
+    CHECK(entry.step == RestoreStep::kWaiting);
+    CHECK(entry.message.contains(entry.item.name == "own" ? "service free shares"
+                                                          : "constraints of service pinned"));
+  }
   store.nodes["b"].spec.labels["disk"] = "ssd";
   place_items(&store, "a", "a", restore);
   for (const RestoreItem& entry : restore.items) CHECK(entry.node_id == "b");
