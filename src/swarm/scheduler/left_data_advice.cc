@@ -172,9 +172,9 @@ std::vector<std::string> node_removal_warnings(const Store& store, const Node& n
     if (find_service_named(store, name))
       warnings.push_back(
           fmt::format("{}, where service {} cannot reach it any more. If you need it, keep that machine's "
-                      "disk, and copy the "
-                      "data with \"panal volume backup\" on that machine.",
-                      describe_staying_data(volumes, node), name));
+                      "disk, and copy the data with \"panal volume backup\" on that machine. If an off-site "
+                      "backup has it, run \"panal backup restore --node {} --to-node NEW\".",
+                      describe_staying_data(volumes, node), name, display_name(node)));
   return warnings;
 }
 
