@@ -47,10 +47,19 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
   else
     nodes.push_back({"", context.hostname});
   std::map<std::string, std::vector<BackupItem>> known;
-  for (const BackupItem& item : previous)
-    if (item.is_node_image || !item.host_path().empty())
-      known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back(
-          {.kind = item.kind, .name = item.name, .options = item.options});
+  std::set<std::string> node_ids;
+  for (const NodeSurveyResult& node : nodes) node_ids.insert(node.node_id);
+  std::map<std::string, std::vector<BackupItem>> images_of_former_nodes;  // by the node's name
+  for (const BackupItem& item : previous) {
+    if (!item.is_node_image && item.host_path().empty()) continue;
+    const BackupItem name{.kind = item.kind, .name = item.name, .options = item.options};
+    known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back(name);
+    if (item.is_node_image && !node_ids.contains(item.node_id))
+      images_of_former_nodes[item.node].push_back(name);
+  }
+  // A machine that has joined again has another ID. It remembers its bind mounts itself.
+  for (const NodeSurveyResult& node : nodes)
+    std::ranges::copy(images_of_former_nodes[node.node], std::back_inserter(known[node.node_id]));
 
   // The machine may have created a swarm since the previous backup.
   if (const auto own = forgotten.extract("")) forgotten.try_emplace(context.swarm.node_id(), own.mapped());

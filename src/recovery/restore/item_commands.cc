@@ -49,6 +49,18 @@ void match_existing_kind(const BackupContext& context, BackupItem& item) {
   item.options.clear();
 }
 
+// Whether the item's machine may have joined again under another ID. Any node can claim its name, so that
+// does not suffice to send the data there.
+bool has_remote_namesake(const BackupContext& context, const BackupManifest& manifest,
+                         const BackupItem& item) {
+  const Store& store = *context.objects.store();
+  const auto is_namesake = [&](const auto& entry) {
+    return entry.first != context.swarm.node_id() && display_name(entry.second) == item.node;
+  };
+  return item.is_per_node() && manifest.cluster_id == store.cluster.meta.id &&
+         std::ranges::any_of(store.nodes, is_namesake);
+}
+
 Result<std::string> choose_destination(const BackupContext& context, const BackupManifest& manifest,
                                        const BackupSelection& selection, const BackupItem& item) {
   const Store* store = context.objects.store();
@@ -63,6 +75,11 @@ Result<std::string> choose_destination(const BackupContext& context, const Backu
     return fail(Code::kUnavailable, explain_lost_primary(item.name));
   if (!node && selection.destination.empty() && is_of_global_service(*store, item))
     return fail(Code::kInvalid, item.node + " is gone: drain its successor, and name that with --to-node");
+  if (!node && selection.destination.empty() && selection.new_name.empty() &&
+      has_remote_namesake(context, manifest, item))
+    return fail(
+        Code::kInvalid,
+        item.node + " has joined the swarm again since this backup: name the destination with --to-node");
   if (!selection.destination.empty()) {
     TRY(const Node* named, control::find_node(*store, selection.destination));
     if (volume && node && node != named)

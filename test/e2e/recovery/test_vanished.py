@@ -128,6 +128,34 @@ class VanishedTest(VanishedCase):
         self.assertEqual([self.shell(volume, "cat note") for volume in ("tables", "wal")], ["one", "one"])
 
 
+class RejoinTest(VanishedCase):
+    long = True
+    workers = 1
+
+    def test_a_node_that_joins_again_keeps_its_items(self):
+        self.form_swarm(2)
+        self.cluster.host(2).load("alpine")
+        self.panal("build", "-q", "-t", "app", "-", stdin="FROM alpine\nENV VERSION=1\n", node=2).check()
+        self.panal("run", "--name", "app", "-v", "data:/data", "app", "sh", "-c", "echo text > /data/file", node=2).check()
+        self.set_target(self.storage.directory(), "--keep", "all")
+        self.panal("rm", "app", node=2).check()
+        earlier = self.back_up()
+        self.assertIn("app", self.items())
+
+        self.panal("swarm", "leave", node=2).check()
+        self.panal("node", "rm", "--force", "node2").check()
+        self.cluster.join(2, "worker")
+        self.cluster.wait_nodes(2)
+        self.back_up()
+        self.assertEqual(self.vanished(), {})
+
+        restore = ("backup", "restore", "--volume", "data", "--at", earlier)
+        self.assertFails(self.panal(*restore), "node2 has joined the swarm again", "--to-node")
+        self.shell("data", "echo changed > file", node=2)
+        self.panal(*restore, "--to-node", "node2").check()
+        self.assertEqual(self.shell("data", "cat file", node=2), "text")
+
+
 class SecondWriterTest(VanishedCase):
     long = True
     managers, workers = 1, 1
