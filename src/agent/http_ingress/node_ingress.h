@@ -73,7 +73,9 @@ class NodeIngress final : private ProxiedAddresses {
   Task<std::vector<RouteMetrics>> metrics();
 
  private:
+  std::set<ProxyServer> possible_servers() const;
   std::set<std::string> proxied_addresses() const override;
+  Task<void> wait_for_release(const Container& container, std::string address) const override;
   Task<void> run();
   void wake();
   ProxyInstance::Callbacks proxy_callbacks();

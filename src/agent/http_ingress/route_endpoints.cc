@@ -77,7 +77,7 @@ class TargetFinder {
     if (route.error.empty() && !route.is_suspended)
       for (const RouteUpstream& upstream : route.upstreams)
         for (const std::string& address : addresses_of(route, upstream.host))
-          targets_.servers[route.id].insert({"upstream", {address, upstream.port}, route.protocol});
+          targets_.servers[route.id].insert({kUpstreamServerId, {address, upstream.port}, route.protocol});
     const auto source = endpoints_.by_source.find(route.source_id);
     if (!route.error.empty() || route.network_id.empty() || source == endpoints_.by_source.end()) return;
     if (route.network_id == kHostRouteNetwork) return add_host_servers(route, source->second);

@@ -14,9 +14,11 @@
 
 namespace panal {
 
+constexpr const char* kUpstreamServerId = "upstream";
+
 // One port of a task or of a standalone container.
 struct ProxyServer {
-  std::string task_id;  // For a standalone container, its short ID, and for an upstream "upstream".
+  std::string task_id;  // For a standalone container, its short ID, and for an upstream kUpstreamServerId.
   ProxyTarget target;
   RouteProtocol protocol = RouteProtocol::kHttp1;
   auto operator<=>(const ProxyServer&) const = default;

@@ -40,6 +40,8 @@ class ProxiedAddresses {
   virtual ~ProxiedAddresses() = default;
   // Returns the addresses to which the proxy may still send the requests of a particular container.
   virtual std::set<std::string> proxied_addresses() const = 0;
+  // Waits, for a limited time, until the proxy sends no other container's requests to the address.
+  virtual Task<void> wait_for_release(const Container& container, std::string address) const = 0;
 };
 
 // The attachment of a standalone container to an attachable swarm network.

@@ -221,6 +221,9 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   if (network.name != "bridge") endpoint.dns_names = dns_names_of(container, endpoint);
   // This reserves the addresses before the first co_await.
   deps_.registry.add_member(network.id, member_of(container, endpoint, network));
+  // The proxy releases no address while it is itself being connected.
+  if (deps_.hooks.proxy && !container.is_system)
+    co_await deps_.hooks.proxy->wait_for_release(container, endpoint.ip_address);
 
   const std::string ns = deps_.paths.container(container.id);
   Result<> result;

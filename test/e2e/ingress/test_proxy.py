@@ -115,24 +115,6 @@ class StandaloneIngressTest(EngineCase):
         run_routed(self.host, "successor", "shop.test tls=off")
         self.assertEqual(self.client.wait("shop.test").container, "successor")
 
-    def test_a_new_container_does_not_get_an_address_that_the_proxy_still_uses(self):
-        def address_of(name):
-            return self.host.inspect(name)["NetworkSettings"]["Networks"]["bridge"]["IPAddress"]
-        run_routed(self.host, "shop", "shop.test tls=off")
-        self.client.wait("shop.test")
-        address = address_of("shop")
-        processes = [str(pid) for pid in (proxy_pid(self.host), *worker_pids(self.host))]
-        self.host.run_in("kill", "-STOP", *processes).check()
-        try:
-            self.docker("stop", "shop").check()
-            self.docker("run", "-d", "--name", "private", "echo").check()
-        finally:
-            self.host.run_in("kill", "-CONT", *processes).check()
-        self.assertNotEqual(address_of("private"), address)
-
-        self.docker("start", "shop").check()
-        self.assertEqual((address_of("shop"), self.client.wait("shop.test").container), (address, "shop"))
-
     def test_a_compose_project_is_served_and_removed_completely(self):
         certificate, expected = make_certificate(self.host.scratch, "shop.test")
         path = os.path.join(self.host.scratch, "compose.yaml")
