@@ -100,7 +100,7 @@ void print_backup_status(const BackupStatus& status) {
                                status.pauses_writers ? "pause" : "live"));
   if (state.last.finished != WallTime{})
     row("Last backup:", age_text(state.last.started) + ", " + describe_attempt(state.last));
-  if (!state.last.is_complete() && status.restore.backup_id.empty())
+  if (!state.last.is_complete() && (status.restore.backup_id.empty() || state.last_complete != WallTime{}))
     row("Last complete:", age_text(state.last_complete));
   if (!state.check_error.empty()) row("Check:", "failed: " + state.check_error);
   if (!state.expiry_error.empty()) row("Expiry:", "failed: " + state.expiry_error);

@@ -97,6 +97,8 @@ static Problem describe_vanished(const BackupItem& item, WallTime now) {
                                                     : "Restore it, unless you have replaced it on purpose.",
                   item.id),
       {item.loss == DataLoss::kUnmounted ? "panal backup now" : "panal backup restore --volume " + item.id});
+  if (item.loss == DataLoss::kNodeGone && item.is_per_node())
+    problem.fix += " To choose the node that gets it, add `--to-node NODE` to the restore.";
   problem.object = "backups/" + item.id;
   problem.node = item.node;
   return problem;
@@ -158,7 +160,9 @@ void check_backup_status(const BackupStatus& status, const Store* store, const s
   }
 
   if (state.last.finished == WallTime{})
-    report.notes.push_back("The first backup to " + status.target + " has not finished yet.");
+    report.notes.push_back(state.last_complete == WallTime{}
+                               ? "The first backup to " + status.target + " has not finished yet."
+                               : describe_last_complete(state, now));
   else if (!state.last.is_complete())
     problems.push_back(advise_on_space(describe_incomplete(state, store, self_id, now, report), state.last));
   else if (now - status.next > kOverdueAge)

@@ -49,16 +49,20 @@ void match_existing_kind(const BackupContext& context, BackupItem& item) {
   item.options.clear();
 }
 
-// Whether the item's machine may have joined again under another ID. Any node can claim its name, so that
-// does not suffice to send the data there.
-bool has_remote_namesake(const BackupContext& context, const BackupManifest& manifest,
-                         const BackupItem& item) {
-  const Store& store = *context.objects.store();
-  const auto is_namesake = [&](const auto& entry) {
-    return entry.first != context.swarm.node_id() && display_name(entry.second) == item.node;
-  };
-  return item.is_per_node() && manifest.cluster_id == store.cluster.meta.id &&
-         std::ranges::any_of(store.nodes, is_namesake);
+// Returns a node that may be the item's machine after it has joined again, or null. Any node can claim a
+// name, so the user must confirm that the data goes there.
+const Node* find_namesake(const Store& store, const BackupItem& item) {
+  for (const auto& [id, node] : store.nodes)
+    if (item.is_per_node() && id != item.node_id && display_name(node) == item.node &&
+        node.state == NodeState::kReady)
+      return &node;
+  return nullptr;
+}
+
+std::string describe_namesake(const Node& node) {
+  return fmt::format(
+      "{} has joined the swarm since this backup: select it with --to-node {}, or name another node",
+      display_name(node), node.meta.id);
 }
 
 Result<std::string> choose_destination(const BackupContext& context, const BackupManifest& manifest,
@@ -75,11 +79,12 @@ Result<std::string> choose_destination(const BackupContext& context, const Backu
     return fail(Code::kUnavailable, explain_lost_primary(item.name));
   if (!node && selection.destination.empty() && is_of_global_service(*store, item))
     return fail(Code::kInvalid, item.node + " is gone: drain its successor, and name that with --to-node");
-  if (!node && selection.destination.empty() && selection.new_name.empty() &&
-      has_remote_namesake(context, manifest, item))
-    return fail(
-        Code::kInvalid,
-        item.node + " has joined the swarm again since this backup: name the destination with --to-node");
+  const Node* namesake = find_namesake(*store, item);
+  if (namesake && selection.destination.empty() && selection.new_name.empty() &&
+      manifest.cluster_id == store->cluster.meta.id &&
+      (node ? node->meta.id == item.node_id && node->state == NodeState::kDown
+            : namesake->meta.id != context.swarm.node_id()))
+    return fail(Code::kInvalid, describe_namesake(*namesake));
   if (!selection.destination.empty()) {
     TRY(const Node* named, control::find_node(*store, selection.destination));
     if (volume && node && node != named)

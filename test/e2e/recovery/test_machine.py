@@ -55,6 +55,7 @@ class MachineTest(RecoveryCase):
         self.assertFails(self.panal("backup", "now", node=2), "paused")
         self.assertEqual(self.problems(2)["backup-paused"]["Commands"], ["panal backup resume"])
         self.assertEqual(self.status(2)["State"].get("LastCompleteAt"), last_complete)
+        self.assertRegex(self.panal("backup", "status", node=2).out, "Last complete: .* ago")
         self.panal("backup", "resume", node=2).check()
         self.back_up(node=2)
         self.assertEqual(self.problems(2), {})

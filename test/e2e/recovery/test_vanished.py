@@ -142,15 +142,20 @@ class RejoinTest(VanishedCase):
         earlier = self.back_up()
         self.assertIn("app", self.items())
 
+        def node_id():
+            return self.panal("info", "--format", "{{.Swarm.NodeID}}", node=2).check().line
+        former = node_id()
         self.panal("swarm", "leave", node=2).check()
-        self.panal("node", "rm", "--force", "node2").check()
         self.cluster.join(2, "worker")
-        self.cluster.wait_nodes(2)
+        states = ("node", "inspect", "--format", "{{.Status.State}}", former, node_id())
+        self.wait(lambda: self.panal(*states).lines == ["down", "ready"], "the former node is down")
+        restore = ("backup", "restore", "--volume", "data", "--at", earlier)
+        self.assertFails(self.panal(*restore), "--to-node " + node_id())
+
+        self.panal("node", "rm", former).check()
         self.back_up()
         self.assertEqual(self.vanished(), {})
-
-        restore = ("backup", "restore", "--volume", "data", "--at", earlier)
-        self.assertFails(self.panal(*restore), "node2 has joined the swarm again", "--to-node")
+        self.assertFails(self.panal(*restore), "node2 has joined the swarm", "--to-node " + node_id())
         self.shell("data", "echo changed > file", node=2)
         self.panal(*restore, "--to-node", "node2").check()
         self.assertEqual(self.shell("data", "cat file", node=2), "text")
