@@ -14,7 +14,9 @@ from proxy_client import Client, proxy_pid, worker_pids
 @contextlib.contextmanager
 def frozen_proxy(host: lab.Host) -> Iterator[None]:
     """The proxy learns of no change, as during a long reload."""
-    processes = [str(pid) for pid in (proxy_pid(host), *worker_pids(host))]
+    master = str(proxy_pid(host))
+    host.run_in("kill", "-STOP", master).check()  # It can then reap no retired worker.
+    processes = [master, *map(str, worker_pids(host))]
     host.run_in("kill", "-STOP", *processes).check()
     try:
         yield
@@ -22,7 +24,7 @@ def frozen_proxy(host: lab.Host) -> Iterator[None]:
         host.run_in("kill", "-CONT", *processes).check()
 
 
-class AddressReuseTest(OwnClusterCase):
+class ProxiedAddressTest(OwnClusterCase):
     managers, workers = 1, 0
     images = ("echo",)
 
