@@ -36,7 +36,7 @@ class MachineTest(RecoveryCase):
             self.assertIn(text, status)
         self.assertEqual(self.problems(), {})
         expected = {volume: self.shell(volume, LISTING) for volume in ("plain", "pooled")}
-        last_complete = self.status()["State"]["LastCompleteAt"]
+        backup = self.status()["State"]["Last"]
 
         self.assertFails(self.panal("backup", "target", target.url, node=2), "another swarm or machine", "panal backup restore " + target.url)
         self.assertFails(self.panal("backup", "restore", target.url, node=2, stdin="PANAL-" + "0" * 32), "recovery key does not open")
@@ -54,7 +54,7 @@ class MachineTest(RecoveryCase):
         self.assertNotIn("before-restore", self.panal("volume", "snapshots", "pooled", node=2).out + self.panal("volume", "ls", node=2).out)
         self.assertFails(self.panal("backup", "now", node=2), "paused")
         self.assertEqual(self.problems(2)["backup-paused"]["Commands"], ["panal backup resume"])
-        self.assertEqual(self.status(2)["State"].get("LastCompleteAt"), last_complete)
+        self.assertTrue(backup["StartedAt"] <= self.status(2)["State"]["LastCompleteAt"] <= backup["FinishedAt"])
         self.assertRegex(self.panal("backup", "status", node=2).out, "Last complete: .* ago")
         self.panal("backup", "resume", node=2).check()
         self.back_up(node=2)
