@@ -167,14 +167,19 @@ std::vector<std::string> node_removal_warnings(const Store& store, const Node& n
   for (const LeftData& left : find_left_data(store))
     if (left.node_id == node.meta.id) affected[left.service].insert(left.volume);
 
+  const std::string alternative =
+      !node.description.hostname.empty() && !has_unique_hostname(store, node)
+          ? fmt::format("If the other node named {} is the same machine, it still has the data.",
+                        node.description.hostname)
+          : fmt::format("If an off-site backup has it, run \"panal backup restore --node {} --to-node NEW\".",
+                        display_name(node));
   std::vector<std::string> warnings;
   for (const auto& [name, volumes] : affected)
     if (find_service_named(store, name))
       warnings.push_back(
           fmt::format("{}, where service {} cannot reach it any more. If you need it, keep that machine's "
-                      "disk, and copy the data with \"panal volume backup\" on that machine. If an off-site "
-                      "backup has it, run \"panal backup restore --node {} --to-node NEW\".",
-                      describe_staying_data(volumes, node), name, display_name(node)));
+                      "disk, and copy the data with \"panal volume backup\" on that machine. {}",
+                      describe_staying_data(volumes, node), name, alternative));
   return warnings;
 }
 
