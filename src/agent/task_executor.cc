@@ -37,7 +37,7 @@ TaskExecutor::TaskExecutor(Deps deps)
       attachments_({deps_.containers, cluster_networks_, tables_, call_leader, attachments_changed}),
       secrets_(deps_.secrets_dir, deps_.ids),
       meter_(deps_.containers, deps_.networks) {
-  deps_.networks.set_swarm(attachments_);
+  deps_.networks.hooks().swarm = &attachments_;
   deps_.devices.offer_changed.subscribe_permanently([this] { description_changed.emit(); });
   deps_.containers.changed.subscribe_permanently([this](const Container& container) {
     secrets_.on_container_changed(container);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/task_container.h"
 #include "base/log.h"
 #include "network/subnet.h"
 #include "swarm/assignments.h"
@@ -25,7 +24,6 @@ static constexpr Duration kDrainPollInterval = 50ms;
 static constexpr Duration kFirstConnectTimeout = 2s;
 // The time for an acknowledgement to reach the leader after a hold.
 static constexpr Duration kDrainHoldMargin = 1s;
-static constexpr Duration kAddressReleaseTimeout = kOldWorkerDrainTime + 3s;
 
 NodeIngress::NodeIngress(Deps deps)
     : deps_(std::move(deps)),
@@ -34,7 +32,8 @@ NodeIngress::NodeIngress(Deps deps)
       proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
       networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), stop_, [this] { wake(); }),
       resolver_(deps_.loop, deps_.host, stop_, [this] { wake(); }),
-      prober_(deps_.loop, deps_.host, stop_, [this] { wake(); }) {
+      prober_(deps_.loop, deps_.host, stop_, [this] { wake(); }),
+      addresses_({deps_.loop, deps_.containers, proxy_, routes_, targets_, stop_}) {
   deps_.certificates.on_served_changed = [this] {
     routes_.mark_stale();
     wake();
@@ -44,7 +43,7 @@ NodeIngress::NodeIngress(Deps deps)
     return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current();
   };
   proxy_.container().adopt();
-  deps_.networks.set_proxy(*this);
+  deps_.networks.hooks().proxy = &addresses_;
 }
 
 // A new drain hold must reach the leader at once. A worker whose routes have changed needs another pass for
@@ -382,41 +381,6 @@ bool NodeIngress::may_forward_to(const std::string& task_id) const {
   // Until its servers have been read, the proxy may have any task.
   return !proxy_.servers().is_known() ||
          std::ranges::count(proxy_.servers_in_use(), task_id, &ProxyServer::task_id) > 0;
-}
-
-// Returns the servers that the proxy has, and those that a reload in progress gives to the new worker.
-std::set<ProxyServer> NodeIngress::possible_servers() const {
-  if (!proxy_.container().is_running()) return {};
-  std::set<ProxyServer> possible = proxy_.servers_in_use();
-  for (const auto& [route_id, servers] : targets_.servers) possible.insert(servers.begin(), servers.end());
-  return possible;
-}
-
-std::set<std::string> NodeIngress::proxied_addresses() const {
-  std::set<std::string> addresses;
-  for (const ProxyServer& server : possible_servers()) addresses.insert(server.target.address);
-  // A route that names an address is meant for whichever container has it.
-  for (const HttpRoute& route : routes_.routes())
-    for (const auto& [host, port] : route.upstreams) addresses.erase(host);
-  return addresses;
-}
-
-// An upstream does not say which container it stands for, so it delays none.
-Task<void> NodeIngress::wait_for_release(const Container& container, std::string address) const {
-  const std::string own_id = container.managed_by_swarm ? task_id_of(container) : container.id.substr(0, 12);
-  const auto belongs_to_another = [&](const ProxyServer& server) {
-    return server.target.address == address && server.task_id != own_id &&
-           server.task_id != kUpstreamServerId;
-  };
-  const MonoTime deadline = deps_.loop.now() + kAddressReleaseTimeout;
-  while (!stop_.is_cancelled() && std::ranges::any_of(possible_servers(), belongs_to_another)) {
-    if (deps_.loop.now() >= deadline) {
-      log::warn("the ingress proxy has not released the address of a stopped container",
-                {{"address", address}});
-      break;
-    }
-    co_await deps_.loop.sleep(kDrainPollInterval);
-  }
 }
 
 Duration NodeIngress::drain_hold() const {

@@ -11,6 +11,7 @@
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
+#include "agent/http_ingress/server_addresses.h"
 #include "agent/http_ingress/server_prober.h"
 #include "agent/http_ingress/upstream_resolver.h"
 #include "model/ingress_report.h"
@@ -25,7 +26,7 @@ struct RouteMetrics {
   size_t server_count = 0;
 };
 
-class NodeIngress final : private ProxiedAddresses {
+class NodeIngress {
  public:
   struct Deps {
     Loop& loop;
@@ -73,9 +74,6 @@ class NodeIngress final : private ProxiedAddresses {
   Task<std::vector<RouteMetrics>> metrics();
 
  private:
-  std::set<ProxyServer> possible_servers() const;
-  std::set<std::string> proxied_addresses() const override;
-  Task<void> wait_for_release(const Container& container, std::string address) const override;
   Task<void> run();
   void wake();
   ProxyInstance::Callbacks proxy_callbacks();
@@ -105,6 +103,7 @@ class NodeIngress final : private ProxiedAddresses {
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.
   bool lacks_routes_ = false;  // The proxy is that of an earlier daemon, whose routes could not be restored.
   RouteTargets targets_;
+  ServerAddresses addresses_;
   std::vector<uint32_t> applied_routes_;  // See IngressStatus.
   MonoTime started_at_, next_start_at_, next_secret_check_at_;
 

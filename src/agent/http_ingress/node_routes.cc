@@ -31,7 +31,13 @@ bool NodeRoutes::on_container_changed(const Container& container) {
   const bool may_be_upstream =
       !container.managed_by_swarm &&
       std::ranges::any_of(backends_, [](const HttpRoute& route) { return !route.upstreams.empty(); });
+  // With the network mode "container:NAME", a routed container has the addresses of that other one.
+  const auto has_its_addresses = [&](const auto& entry) {
+    const LivePtr routed = containers_.records().get(entry.first);
+    return routed && containers_.records().network_owner(routed->record).id == container.id;
+  };
   const bool matters = may_be_upstream || routed_containers_.contains(container.id) ||
+                       std::ranges::any_of(routed_containers_, has_its_addresses) ||
                        has_container_routes(networks_, container, local_store_.settings());
   is_stale_ |= matters;
   return matters;

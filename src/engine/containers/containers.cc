@@ -29,7 +29,8 @@ Containers::Containers(Deps deps, ContainerSettings settings)
   deps.runtime.on_log_rotation([this](const std::string& id) {
     if (const LivePtr live = records_.get(id)) logs_.on_rotated(live);
   });
-  deps.networks.set_containers(links_, networking_);
+  deps.networks.hooks().links = &links_;
+  deps.networks.hooks().static_allocations = &networking_;
 }
 
 Containers::~Containers() = default;

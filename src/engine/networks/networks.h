@@ -24,12 +24,7 @@ class Networks {
   Task<Result<>> setup(bool has_running_containers);
 
   // Each implementation must outlive all later calls.
-  void set_containers(const LinkResolver& links, const StaticAllocations& allocations) {
-    hooks_.links = &links;
-    hooks_.static_allocations = &allocations;
-  }
-  void set_proxy(const ProxiedAddresses& proxy) { hooks_.proxy = &proxy; }
-  void set_swarm(SwarmNetworking& swarm) { hooks_.swarm = &swarm; }
+  NetworkHooks& hooks() { return hooks_; }
 
   const NetworkRegistry& registry() const { return registry_; }
   NetworkEndpoints& endpoints() { return endpoints_; }

@@ -26,7 +26,7 @@ def frozen_proxy(host: lab.Host) -> Iterator[None]:
 
 class ProxiedAddressTest(OwnClusterCase):
     managers, workers = 1, 0
-    images = ("echo",)
+    images = ("echo", "alpine")
 
     def setUp(self):
         super().setUp()
@@ -76,3 +76,28 @@ class ProxiedAddressTest(OwnClusterCase):
         self.serve("other", "front")
         self.docker("create", "--name", "private", "--network", "front", "echo").check()
         self.check_start_waits("front", self.serve("shop", "front"))
+
+    def test_a_route_follows_the_container_whose_network_it_shares(self):
+        self.docker("run", "-d", "--name", "private", "echo").check()
+        self.docker("kill", "private").check()
+        self.docker("run", "-d", "--name", "vpn", "alpine", "sleep", "900").check()
+        self.docker("run", "-d", "--network", "container:vpn", "-l", "panal.ingress=shop.test tls=off", "echo").check()
+        self.client.wait("shop.test")
+        with frozen_proxy(self.host):
+            self.docker("restart", "-t0", "vpn").check()
+        self.docker("kill", "vpn").check()
+        self.docker("start", "private").check()
+        self.assertEqual(self.client.get("shop.test").status, 503)
+        self.assertNotIn("has not released", self.host.engine_log(1000))
+
+    def test_a_static_address_is_handed_over_at_once(self):
+        self.docker("network", "create", "--subnet", "172.30.0.0/24", "front").check()
+        run = ("run", "-d", "--name", "shop", "--network", "front", "--ip", "172.30.0.9", "-l", "panal.ingress=shop.test tls=off", "echo")
+        self.serve("other", "front")
+        self.docker(*run).check()
+        self.client.wait("shop.test")
+        with frozen_proxy(self.host):
+            self.docker("rm", "-f", "shop").check()
+            self.docker(*run).check()
+        self.client.wait("shop.test")
+        self.assertNotIn("has not released", self.host.engine_log(1000))
