@@ -1,4 +1,4 @@
-// Tells the engine to which addresses the node's proxy may still send requests. It has no state of its own.
+// Reports the addresses to which the node's proxy may still send requests. It has no state of its own.
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_instance.h"
