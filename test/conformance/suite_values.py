@@ -191,6 +191,10 @@ class FlagValues(ValueSuite):
     def case_unknown_protocol(self, check: Check) -> None:
         self.compare_values(check, "create --name=web", [("expose", "80/tpc")])
 
+    def case_second_slash_in_a_port(self, check: Check) -> None:
+        for form in ("create --name=web", "service create --name=web --detach --no-resolve-image"):
+            self.compare_values(check, form, [("publish", "53:53//udp")])
+
 
 class ComposeValues(ValueSuite):
     name = "compose-values"
@@ -213,6 +217,9 @@ class ComposeValues(ValueSuite):
     def case_unknown_restart_policy(self, check: Check) -> None:
         self.compare_values(check, "file", [("restart", "on-failur:5")])
 
+    def case_second_slash_in_a_port(self, check: Check) -> None:
+        self.compare_values(check, "file", [("ports.0", "53:53//udp")])
+
     def case_tiny_share_of_a_cpu(self, check: Check) -> None:
         for text in ("0.000015", "0.00000015"):
             self.compare_values(check, "file", [("cpus", text)])
@@ -230,6 +237,9 @@ class StackValues(ValueSuite):
 
     def generate(self, rng: random.Random, check: Check) -> None:
         self.compare_fields(rng, check, "file", STACK_FIELDS)
+
+    def case_second_slash_in_a_port(self, check: Check) -> None:
+        self.compare_values(check, "file", [("ports.0", "53:53//udp")])
 
 
 class References(ClientSuite):
