@@ -6,9 +6,6 @@
 
 namespace panal {
 
-// The backend of the requests that have no route.
-constexpr const char* kUnroutedBackend = "unrouted";
-
 std::string render_site_lookup(const RouteMaps& maps, const RouteRules& rules, const std::string& map_prefix);
 // Renders the lookup by path and the rules with conditions, as far as the routes need them.
 std::string render_path_routing(const RouteMaps& maps, const RouteRules& rules,

@@ -232,6 +232,8 @@ void add_site(const std::string& site, const WinnersByKey& winners, RouteMaps& m
     maps.paths[site + key] =
         winner.backend() + (zones.empty() ? "" : ":" + std::to_string(zones.at(lower(key))));
   for (const auto& [key, zone] : zones) maps.zones[site + key] = std::to_string(zone);
+  // The paths without a route need a zone, too, because a rule with conditions may serve them.
+  if (!zones.empty()) maps.paths.try_emplace(site + "/", std::string(kUnroutedBackend) + ":0");
 }
 
 // Calls `visit` with each host as its site names it, and with its candidates. A host also gets those of its

@@ -10,6 +10,9 @@
 
 namespace panal {
 
+// The backend of the requests that have no route.
+constexpr const char* kUnroutedBackend = "unrouted";
+
 // Stands in the place of a route's ID where a Traefik router for HTTP would bypass the protection of a route
 // for HTTPS. No route has this ID, because it lacks a double underscore.
 constexpr const char* kHttpsRedirectBackend = "to-https";

@@ -515,6 +515,16 @@ TEST_CASE("traefik labels: a path that HTTPS protects is a protected zone over H
   }
 }
 
+TEST_CASE("http routes: on a site with a protected path, the paths without a route have a zone") {
+  const std::array sources = {routed("guarded", "a.org/admin port=80 network=front auth=admins"),
+                              routed("open", "b.org/admin port=80 network=front")};
+  const RouteMaps maps = build_route_maps(resolve_routes(sources, with_traefik()));
+  CHECK(maps.paths.at("https:a.org/") == "unrouted:0");
+  CHECK(maps.zones.at("https:a.org/admin/") != "0");
+  CHECK(maps.paths.contains("https:b.org/admin/"));
+  CHECK_FALSE(maps.paths.contains("https:b.org/"));
+}
+
 TEST_CASE("traefik labels: a write warns about a removed middleware, and about labels without a router") {
   RouteLabels labels = {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.middlewares", "m"}};
   const RouteSource updated = traefik("s", labels);

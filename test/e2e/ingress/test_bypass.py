@@ -34,6 +34,24 @@ class BypassTest(RoutesCase):
         self.assertReaches("paths.test", "/", "app")
         self.assertEqual([self.send("paths.test", path).status for path in ("/ADMIN", "//admin", "/x/../admin")], [400] * 3)
 
+    def test_a_rule_with_conditions_does_not_open_a_protected_path(self):
+        open_rules = {"pattern": r"HostRegexp(`^pattern\.test$`)", "method": "Host(`method.test`) && Method(`GET`)",
+                      "path": "Host(`path.test`) && PathRegexp(`^/.*`)"}
+        labels = {"middlewares.users.basicauth.users": "ana:" + HASH}
+        for name, rule in open_rules.items():
+            labels |= {f"routers.{name}.rule": rule, f"routers.{name}.priority": "1", f"routers.{name}.entrypoints": "web",
+                       f"routers.{name}-admin.rule": f"Host(`{name}.test`) && PathPrefix(`/admin`)", f"routers.{name}-admin.entrypoints": "web",
+                       f"routers.{name}-admin.middlewares": "users"}
+        self.setting("traefik", "on", "off")
+        self.echo("app", *traefik(labels)).check()
+
+        for host in (name + ".test" for name in open_rules):
+            with self.subTest(host):
+                self.client.wait(host)
+                statuses = {"/admin": 401, "//admin": 400, "/%61dmin": 400, "/ADMIN": 400, "/;x/admin": 400, "//other": 200, "/OTHER": 200}
+                self.assertEqual({path: self.send(host, path).status for path in statuses}, statuses)
+                self.assertEqual(self.send(host, "/admin", headers=login()).status, 200)
+
     def forwarded(self, host, *lines):
         """Sends these header lines, and returns the status and the body."""
         with self.client.connect("") as sock:
