@@ -79,6 +79,25 @@ TEST_CASE("deployment: the verdict covers unchanged services and jobs") {
     CHECK_FALSE((task.belongs_to_job && should_run(task) && !is_terminal(task.status.state)));
 }
 
+TEST_CASE("deployment: a task counts only once its node has reported to this leader") {
+  DeployingCluster cluster;
+  cluster.start(cluster.steps_of({{"c", "image:1"}}));
+  cluster.facts.clear();
+  cluster.is_node_connected = false;
+  cluster.watch(30s);
+  CHECK(cluster.running("").size() > cluster.first.size());
+  CHECK(cluster.deployment().is_active());
+
+  SUBCASE("the node connects") {
+    cluster.is_node_connected = true;
+    CHECK(cluster.finish() == DeploymentState::kSucceeded);
+  }
+  SUBCASE("the node stays silent") {
+    CHECK(cluster.finish() == DeploymentState::kRolledBack);
+    CHECK(cluster.deployment().failure.message.contains("has not reported"));
+  }
+}
+
 TEST_CASE("deployment: a global service needs a node") {
   DeployingCluster cluster;
   DeploymentPlan plan = cluster.steps_of({{"c", "image:1"}});

@@ -60,7 +60,7 @@ struct StackCluster : Cluster {
   void watch(Duration time) {
     for (const WallTime end = now + time; now < end;) {
       advance(1s);
-      report_listeners();
+      if (is_node_connected) report_listeners();
       if (Command command = runner.next_command(context(), {facts, served}); !command.empty())
         apply(std::move(command));
     }
@@ -90,6 +90,7 @@ struct StackCluster : Cluster {
   }
 
   std::map<std::string, std::vector<uint16_t>> listeners;  // by image; those of the others are unknown
+  bool is_node_connected = true;
   ReportedFacts facts;
   ServedPorts served;
   Result<> permission;  // of users
