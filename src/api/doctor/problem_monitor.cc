@@ -235,17 +235,11 @@ static Task<Result<>> handle_service_verdict(ApiDeps& deps, Call& call) {
   const FindingQuery query{.service_id = service->meta.id};
   WorkloadFindings findings;
   findings.source = WorkloadFindings::Source::kLeader;
-  if (has_checked_ports(manager->store(), *service)) findings = co_await manager->findings().find(query);
+  if (!is_job(service->spec.mode)) findings = co_await manager->findings().find(query);
 
   CO_TRY(const Service* current, control::find_service(manager->store(), query.service_id));
-  WorkloadVerdict verdict = judge_workload(manager->store(), *current, findings, deps.loop.wall_now());
-  // A wait treats unreported ports differently from closed ones. The lists show both as starting.
-  const auto ports = findings.ports.find(query.service_id);
-  if (ports != findings.ports.end() && ports->second.unreported_tasks > 0 &&
-      verdict.state == WorkloadState::kStarting && verdict.reason == WorkloadReason::kNone) {
-    verdict.state = WorkloadState::kUnknown;
-    verdict.message = "a node has not reported the ports of its task";
-  }
+  const WorkloadVerdict verdict =
+      judge_awaited_service(manager->store(), *current, findings, deps.loop.wall_now());
   co_return co_await call.reply(200, encode_json(verdict));
 }
 

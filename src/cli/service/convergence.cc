@@ -20,10 +20,6 @@ constexpr Duration kCrashLoopRecovery = 5min;
 // The state of a service is unknown during an election, and until the nodes have reported to the new leader.
 constexpr Duration kUnknownStateWarningDelay = 10s, kUnknownStateTimeout = 2min;
 
-bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict) {
-  return verdict && verdict->state == WorkloadState::kUnknown;
-}
-
 // While all tasks run, each of these reasons means that their predecessors have kept failing.
 bool reports_crash_loop(const std::optional<WorkloadVerdict>& verdict) {
   return verdict && verdict->state == WorkloadState::kFailing &&
@@ -97,6 +93,10 @@ void fail_wait(WaitStatus& status, std::string error) {
 }
 
 }  // namespace
+
+bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict) {
+  return verdict && verdict->state == WorkloadState::kUnknown;
+}
 
 std::string closed_port_message(const std::optional<WorkloadVerdict>& verdict) {
   return verdict && verdict->reason == WorkloadReason::kPortClosed ? verdict->message : "";

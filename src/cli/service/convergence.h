@@ -77,6 +77,8 @@ class ConvergenceTracker {
   std::set<std::string> pending_reasons_;
 };
 
+bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict);
+
 // Returns the daemon's message if it has found or suspects a closed port, and otherwise an empty string.
 std::string closed_port_message(const std::optional<WorkloadVerdict>& verdict);
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "client/cluster_volumes.h"
 
@@ -41,7 +42,11 @@ Result<WaitStatus> ServicePoller::poll(ServiceSnapshot snapshot) {
     snapshot.active_nodes =
         static_cast<size_t>(std::ranges::count_if(nodes, &client::NodeInfo::accepts_tasks));
   }
-  if (policy_.rules != WaitRules::kDocker) snapshot.verdict = read_verdict(service);
+  if (policy_.rules != WaitRules::kDocker) {
+    // The tasks were listed first, and may predate the report that has ended an unknown state.
+    auto previous = std::exchange(last_verdict_, read_verdict(service));
+    snapshot.verdict = reports_unknown_state(previous) ? std::move(previous) : last_verdict_;
+  }
   const MonoTime now = std::chrono::steady_clock::now();
   if (snapshot.verdict && snapshot.verdict->reason == WorkloadReason::kVolume) {
     read_volume_progress(service, now);

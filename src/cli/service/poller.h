@@ -24,6 +24,7 @@ class ServicePoller {
   WaitPolicy policy_;
   ConvergenceTracker tracker_;
   bool has_verdicts_ = true;
+  std::optional<WorkloadVerdict> last_verdict_;
   std::string volume_progress_;
   MonoTime next_volume_poll_;
 };

@@ -4,7 +4,6 @@
 
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/replica_count.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 #include "swarm/verdict/service_verdict.h"
@@ -55,20 +54,6 @@ TaskTally tally_tasks(const Store& store, const Service& service, ProgressGoal g
                     (goal != ProgressGoal::kServing || has_elapsed(now, task.started_at, monitor));
   }
   return tally;
-}
-
-// Returns a running task that may have ended unnoticed, or null: its node is not down yet, but has not
-// reported in an open session, as after a change of the leader.
-const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts& reported,
-                                         const Service& service) {
-  for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
-    const ClusterTask* task = store.task(id);
-    const Node* node = store.node(task->node_id);
-    if (should_run(*task) && is_running_healthy(*task) && node && is_node_serving(*node) &&
-        !is_older(*node, kRelease13) && !reported.is_current(task->node_id))
-      return task;
-  }
-  return nullptr;
 }
 
 // Whether the last update has stopped a task that was meant to keep running.
@@ -151,7 +136,7 @@ ServiceProgress judge_progress(const Store& store, const LeaderFacts& facts, con
   // A task that listens on nothing, and has no predecessor that did, may need minutes or never listen.
   if (is_open || ports.unreported_tasks > 0 || (ports.fault && ports.fault->is_suspect)) return {kPending};
   if (const ClusterTask* task = find_unconfirmed_task(store, facts.reported, service))
-    return {kStuck, because("the node of a task has not reported to the leader", task->meta.id)};
+    return {kStuck, because(kUnconfirmedTaskMessage, task->meta.id)};
   // A task whose node is down still has the status that the node last reported.
   return {count_replicas(store, service).running >= tally.live ? kReached : kPending};
 }

@@ -94,6 +94,7 @@ WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, 
   } else if (const Service* service = store.service(query.service_id)) {
     if (ServicePorts ports = judge_service_ports(store, facts, *service, now); !ports.empty())
       findings.ports[query.service_id] = std::move(ports);
+    findings.has_unconfirmed_task = find_unconfirmed_task(store, facts.reported, *service) != nullptr;
   }
   return findings;
 }
@@ -115,6 +116,24 @@ WorkloadVerdict judge_workload(const Store& store, const Service& service, const
   verdict.state = WorkloadState::kUnknown;
   verdict.reason = WorkloadReason::kNone;
   verdict.message = "the leader has not responded";
+  return verdict;
+}
+
+WorkloadVerdict judge_awaited_service(const Store& store, const Service& service,
+                                      const WorkloadFindings& findings, WallTime now) {
+  WorkloadVerdict verdict = judge_workload(store, service, findings, now);
+  const bool seems_sound =
+      verdict.state == WorkloadState::kWorking || verdict.state == WorkloadState::kStarting;
+  if (!seems_sound || verdict.reason != WorkloadReason::kNone) return verdict;
+
+  const auto ports = findings.ports.find(service.meta.id);
+  if (ports != findings.ports.end() && ports->second.unreported_tasks > 0)
+    verdict.message = "a node has not reported the ports of its task";
+  else if (findings.has_unconfirmed_task)
+    verdict.message = kUnconfirmedTaskMessage;
+  else
+    return verdict;
+  verdict.state = WorkloadState::kUnknown;
   return verdict;
 }
 

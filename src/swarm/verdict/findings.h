@@ -12,7 +12,7 @@ constexpr size_t kMaxPortFindings = 2000, kMaxFailingContainers = 500, kMaxUnrep
 struct FindingQuery {
   std::string asking_node_id = {};  // It knows its own containers best, so they are left out.
   bool lists_all_containers = false;
-  std::string service_id = {};  // If it is set, the findings have only this service's ports.
+  std::string service_id = {};  // If it is set, the findings are only about this service.
 };
 
 // The JSON keys of this type and of the query are part of the protocol between managers.
@@ -24,6 +24,7 @@ struct WorkloadFindings {
   };
   Source source = Source::kNone;              // not in the JSON
   std::map<std::string, ServicePorts> ports;  // by service ID; none is empty
+  bool has_unconfirmed_task = false;          // only if the query names a service
   // Those that are failing, or were when their node last reported, and the others only on request.
   std::vector<NodeContainer> containers;
   uint64_t omitted_containers = 0;
@@ -47,6 +48,11 @@ void add_own_containers(const std::string& node_id, const std::string& node_name
 WorkloadVerdict judge_workload(const Store& store, const Service& service, const WorkloadFindings& findings,
                                WallTime now);
 
+// The verdict for a client that waits. It is unknown where the lists show a service as working or starting
+// although a node's report is missing.
+WorkloadVerdict judge_awaited_service(const Store& store, const Service& service,
+                                      const WorkloadFindings& findings, WallTime now);
+
 // In these two, `store` is null on a node that is no manager.
 WorkloadList list_workloads(const Store* store, const WorkloadFindings& findings, WallTime now);
 WorkloadCounts count_workloads(const Store* store, const WorkloadFindings& findings, WallTime now);
@@ -60,6 +66,7 @@ void fields(A& a, FindingQuery& query) {
 template <class A>
 void fields(A& a, WorkloadFindings& findings) {
   a.opt("Ports", findings.ports);
+  a.opt("UnconfirmedTask", findings.has_unconfirmed_task);
   a.opt("Containers", findings.containers);
   a.opt("OmittedContainers", findings.omitted_containers);
   a.opt("ContainerCounts", findings.container_counts);

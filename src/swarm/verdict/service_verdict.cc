@@ -8,6 +8,7 @@
 #include "model/stack.h"
 #include "swarm/orchestrator/jobs.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 
@@ -208,6 +209,18 @@ class ServiceJudge {
 ServiceVerdict judge_service(const Store& store, const Service& service, const ServicePorts& ports,
                              WallTime now) {
   return ServiceJudge(store, service, ports, now).judge();
+}
+
+const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts& reported,
+                                         const Service& service) {
+  for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
+    const ClusterTask* task = store.task(id);
+    const Node* node = store.node(task->node_id);
+    if (should_run(*task) && is_running_healthy(*task) && node && is_node_serving(*node) &&
+        !is_older(*node, kRelease13) && !reported.is_current(task->node_id))
+      return task;
+  }
+  return nullptr;
 }
 
 bool has_eligible_node(const Store& store, const TaskSpec& spec) {

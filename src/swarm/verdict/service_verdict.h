@@ -30,6 +30,12 @@ struct ServiceVerdict {
 ServiceVerdict judge_service(const Store& store, const Service& service, const ServicePorts& ports,
                              WallTime now);
 
+// Returns a running task that may have ended unnoticed, or null: its node is not down yet, but has not
+// reported in an open session, as after a change of the leader.
+const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts& reported,
+                                         const Service& service);
+inline constexpr const char* kUnconfirmedTaskMessage = "the node of a task has not reported to the leader";
+
 // Whether a node that accepts tasks satisfies the spec's placement.
 bool has_eligible_node(const Store& store, const TaskSpec& spec);
 

@@ -80,3 +80,37 @@ class LeaderChangeTest(OwnClusterCase):
             output = client.communicate()[0]
             self.assertEqual(client.returncode, code, output)
             self.assertIn(text, output)
+
+
+class SilentNodeTest(OwnClusterCase):
+    long = True
+    managers, workers = 1, 1
+    images = ("alpine",)
+
+    def start_wait(self, name):
+        command = (PANAL, "service", "update", "--wait", "--label-add", "changed=yes", name)
+        client = self.enterContext(subprocess.Popen(command, env=self.cluster.host(1).environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(client.kill)
+        return client
+
+    def test_a_wait_does_not_count_a_task_until_its_node_has_reported(self):
+        """The services have no ports. One task crashes while only the daemon of its node is stopped."""
+        worker = self.cluster.host(2)
+        pids = {}
+        for name in ("alive", "crashed"):
+            panal(self.cluster.host(1), "service", "create", "--wait", "--name", name, "--constraint", "node.role==worker", "--restart-condition", "none",
+                  "--update-monitor", "100ms", "--stop-signal", "KILL", "alpine", "sleep", "999").check()
+            container = worker.docker("ps", "-q", "--filter", f"name={name}").check().out.strip()
+            pids[name] = worker.api("GET", f"/containers/{container}/json").expect().json["State"]["Pid"]
+        worker.stop()
+        worker.run_in("kill", "-KILL", str(pids["crashed"])).check()
+
+        alive, crashed = self.start_wait("alive"), self.start_wait("crashed")
+        for client in (alive, crashed):
+            warning = next((line for line in client.stdout if "waiting for service" in line), "the wait has ended")
+            self.assertIn("the node of a task has not reported", warning)
+        worker.start()
+        for client, code, text in ((alive, 0, "converged"), (crashed, 1, "non-zero exit (137)")):
+            output = client.stdout.read()
+            self.assertEqual(client.wait(), code, output)
+            self.assertIn(text, output)
