@@ -119,4 +119,21 @@ DataVersion common_version(const VolumeCopies& copies, const VolumeCopy& copy) {
   return {};
 }
 
+void record_offered_progress(const VolumeCopies& copies, VolumeCopy& copy,
+                             const std::vector<ReplicaProgress>& offered) {
+  std::vector<ReplicaProgress>& known = copy.replica.progress_from_primary;
+  const std::vector<ReplicaProgress> earlier = std::exchange(known, {});
+  for (const std::string& node_id : copy.volume.replicas)
+    if (const auto it = std::ranges::find(offered, node_id, &ReplicaProgress::node_id); it != offered.end())
+      known.push_back({node_id, it->snapshot, it->synced_at});
+
+  const SnapshotId common = common_version(copies, copy).snapshot;
+  const auto own = std::ranges::find(known, copy.node_id, &ReplicaProgress::node_id);
+  if (own == known.end() || own->snapshot <= common) return;
+  const auto usable = std::ranges::find_if(earlier, [&](const ReplicaProgress& progress) {
+    return progress.node_id == copy.node_id && progress.snapshot <= common;
+  });
+  if (usable != earlier.end()) known.push_back(*usable);
+}
+
 }  // namespace panal

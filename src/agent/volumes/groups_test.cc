@@ -72,5 +72,30 @@ TEST_CASE("volume groups: the largest version fits into the label of a transfer"
   CHECK(encode_json(version).size() <= 4096);
 }
 
+TEST_CASE_FIXTURE(ReplicaPair, "volume groups: a member that is ahead keeps the time of the common version") {
+  const WallTime taken(1h), idle_until(5h), written(6h);
+  const auto offer = [&](uint64_t number, WallTime synced_at) {
+    record_offered_progress(copies, *db, {{"self", {1, number}, synced_at}});
+    VolumeStatus status{db->volume};
+    VolumeReport& report = status.reports["self"];
+    report.snapshot = common_version(copies, *db).snapshot;
+    report.snapshot_time = taken;
+    report.replicas = db->replica.progress_from_primary;
+    return replica_synced_at(status, "self");
+  };
+  db->received = version(1, "wal", 1);
+  wal->received = version(1, "db", 1);
+  CHECK(offer(1, idle_until) == idle_until);
+
+  db->record.fallback = *std::exchange(db->received, version(2, "wal", 2));
+  CHECK(offer(2, written) == idle_until);
+  CHECK(offer(2, written + 1s) == idle_until);
+  CHECK(db->replica.progress_from_primary.size() == 2);
+
+  wal->received = version(2, "db", 2);
+  CHECK(offer(2, written + 2s) == written + 2s);
+  CHECK(db->replica.progress_from_primary.size() == 1);
+}
+
 }  // namespace
 }  // namespace panal

@@ -89,13 +89,7 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   CO_TRYV(check_names(offer.named));
   CO_TRY(const CopyPtr copy, co_await authorize(peer, offer));
 
-  // This node's report to the leader passes on what the primary knows about the replicas, so that a new
-  // leader learns it.
-  copy->replica.progress_from_primary.clear();
-  for (const std::string& node_id : copy->volume.replicas)
-    if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
-        it != offer.replicas.end())
-      copy->replica.progress_from_primary.push_back({node_id, it->snapshot, it->synced_at});
+  record_offered_progress(context_.copies, *copy, offer.replicas);
 
   // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
   if (const auto earlier = std::exchange(copy->replica.reception, reception)) earlier->cancel();
