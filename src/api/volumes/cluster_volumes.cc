@@ -187,6 +187,26 @@ static Task<Result<>> handle_failover_preview(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
+// Fails if the new primary reports that it no longer has the promoted data. A timeout is no error, because
+// the failover has been committed.
+static Task<Result<>> confirm_promotions(Loop& loop, ManagerPtr manager, std::vector<std::string> names) {
+  const MonoTime deadline = loop.now() + kAgentTimeout;
+  while (!names.empty() && loop.now() < deadline) {
+    const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses(names.back());
+    const Promotion promotion = statuses.empty() ? Promotion::kConfirmed : judge_promotion(statuses.front());
+    if (promotion == Promotion::kLost)
+      co_return fail(Code::kConflict, "volume " + names.back() + " is on " +
+                                          node_name(manager->store(), statuses.front().volume.primary) +
+                                          ", which has lost its copy during the failover; for the next "
+                                          "step, run: panal doctor");
+    if (promotion == Promotion::kConfirmed)
+      names.pop_back();
+    else
+      co_await loop.sleep(kAgentPollInterval);
+  }
+  co_return Result<>{};
+}
+
 // Requests the promotion of a replica, and waits until the leader has carried it out or given up.
 static Task<Result<>> handle_failover(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
@@ -194,10 +214,15 @@ static Task<Result<>> handle_failover(ApiDeps& deps, Call& call) {
   // The volumes that share a service with this one fail over with it, so all statuses are needed.
   const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
   uint64_t old_epoch = 0;
+  std::vector<std::string> names;
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(const ClusterVolume* volume, control::find_volume(context.store, call.arg()));
     old_epoch = volume->epoch;
-    return control::fail_over_volume(context, call.arg(), node, statuses);
+    TRY(Command command, control::fail_over_volume(context, call.arg(), node, statuses));
+    names.clear();
+    for (const Change& change : command.changes)
+      names.push_back(std::get<ClusterVolume>(*change.object).name);
+    return command;
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
 
@@ -205,7 +230,10 @@ static Task<Result<>> handle_failover(ApiDeps& deps, Call& call) {
   while (!call.http.is_closed() && deps.swarm.manager() == manager) {
     CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
     // The epoch increases with each new primary. Until then, `failover_target` holds the pending request.
-    if (volume->epoch > old_epoch) co_return co_await reply_with_cluster_volume(deps, call);
+    if (volume->epoch > old_epoch) {
+      CO_TRYV(co_await confirm_promotions(deps.loop, manager, names));
+      co_return co_await reply_with_cluster_volume(deps, call);
+    }
     if (volume->failover_target.empty())
       co_return fail(Code::kConflict, "the failover of volume " + call.arg() +
                                           " was canceled: the replica is down or not complete");

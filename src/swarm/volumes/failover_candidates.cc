@@ -144,4 +144,13 @@ std::optional<WallTime> failover_loses_since(const VolumeStatus& status, const s
   return replica_synced_at(status, node_id);
 }
 
+Promotion judge_promotion(const VolumeStatus& status) {
+  const EpochStart* start = find_epoch(status.volume, status.volume.epoch);
+  if (!start || start->cause != EpochCause::kFailover) return Promotion::kConfirmed;
+  const auto report = status.reports.find(status.volume.primary);
+  if (report == status.reports.end() || report->second.epoch < start->epoch) return Promotion::kUnconfirmed;
+  if (report->second.snapshot >= start->base) return Promotion::kConfirmed;
+  return report->second.error.empty() ? Promotion::kUnconfirmed : Promotion::kLost;
+}
+
 }  // namespace panal

@@ -54,4 +54,10 @@ const VolumeProblem* find_stale_primary(const VolumeStatus& status);
 // failover loses nothing, because that node's copy is newer than the primary's.
 std::optional<WallTime> failover_loses_since(const VolumeStatus& status, const std::string& node_id);
 
+// The leader chooses a replica by its last report. Before it learns of that, the replica may give up its copy
+// for the previous primary's diverging one.
+enum class Promotion { kUnconfirmed, kConfirmed, kLost };
+// Returns whether the primary has the snapshot with which a failover has promoted it.
+Promotion judge_promotion(const VolumeStatus& status);
+
 }  // namespace panal

@@ -20,6 +20,14 @@ const VolumeProblem* find_problem(const VolumeReport& report, std::string_view k
   return it == report.problems.end() ? nullptr : &*it;
 }
 
+// A primary on a restored disk uses snapshot IDs again. Such a snapshot is newer than the one that a failover
+// has promoted, although its ID is not.
+static bool has_reused_snapshot_id(const ClusterVolume& volume, const VolumeReport& report) {
+  const EpochStart* start = find_epoch(volume, volume.epoch);
+  return start && start->cause == EpochCause::kFailover && start->data_time != WallTime{} &&
+         report.snapshot <= start->base && report.snapshot_time > start->data_time;
+}
+
 // The replica knows when its snapshot was taken. Only the primary knows for how long nothing has changed
 // since, and the replica repeats what it last heard of that.
 std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std::string& node_id) {
@@ -27,6 +35,11 @@ std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std:
   const auto own = status.reports.find(node_id);
   if (own != status.reports.end()) {
     if (!own->second.snapshot.is_set()) return std::nullopt;
+    if (has_reused_snapshot_id(status.volume, own->second)) {
+      // The disk is known only to be from that snapshot's epoch.
+      const EpochStart* start = find_epoch(status.volume, own->second.snapshot.epoch);
+      return start ? start->time : status.volume.meta.created;
+    }
     synced_at = own->second.snapshot_time;
   }
   for (const std::string& witness : {status.volume.primary, node_id}) {

@@ -134,10 +134,12 @@ Task<void> Workload::fail_over_stale(sim::SimNode* manager_node) {
     const auto report = status.reports.find(status.volume.primary);
     const VolumeProblem* stale =
         report == status.reports.end() ? nullptr : find_problem(report->second, "stale");
-    if (!stale || !status.volume.failover_target.empty()) continue;
-    co_return submit(stale->fix, [&](const control::Context& context) {
-      return control::fail_over_volume(context, status.volume.name, "", statuses);
-    });
+    const bool needs_failover = stale || judge_promotion(status) == Promotion::kLost;
+    if (!needs_failover || !status.volume.failover_target.empty()) continue;
+    co_return submit(stale ? stale->fix : "fail over " + status.volume.name + " again",
+                     [&](const control::Context& context) {
+                       return control::fail_over_volume(context, status.volume.name, "", statuses);
+                     });
   }
 }
 

@@ -17,7 +17,8 @@ class Workload {
   // Undoes one thing that could keep a service from running: a drain, or a scale to zero. Returns false if
   // there is nothing left.
   bool restore_availability();
-  // Runs the fix that the status names for a primary that is older than its replica.
+  // Runs the fix that the status names for a primary that is older than its replica, and for a replica that
+  // has given up its copy for such a primary's while it was being promoted.
   void replace_stale_primaries();
   // Reports a violation if the status calls the volume's primary older than a replica.
   void check_is_current(const std::string& volume_name);

@@ -123,6 +123,40 @@ TEST_CASE("volume failover: a primary with older data gives way without a loss")
   CHECK(c.volume().primary == "b");
 }
 
+TEST_CASE("volume failover: the new primary confirms that it still has the promoted copy") {
+  FailoverCluster c;
+  c.deploy();
+  c.report_of("a").problems = {{"stale", "b has newer data"}};
+  c.send("a");
+  c.submit(c.fail_over());
+  REQUIRE(c.volume().primary == "b");
+  VolumeStatus status = c.observations.status(c.volume());
+  VolumeReport& report = status.reports.at("b");
+
+  report.epoch = status.volume.epoch - 1;
+  CHECK(judge_promotion(status) == Promotion::kUnconfirmed);
+  report.epoch = status.volume.epoch;
+  CHECK(judge_promotion(status) == Promotion::kConfirmed);
+  report.snapshot = {};
+  CHECK(judge_promotion(status) == Promotion::kUnconfirmed);
+  report.error = "this node has no complete copy of the data";
+  CHECK(judge_promotion(status) == Promotion::kLost);
+}
+
+TEST_CASE("volume failover: a new snapshot of a restored disk does not vouch for the writes before it") {
+  FailoverCluster c;
+  c.deploy();
+  VolumeStatus status = c.observations.status(c.volume());
+  const WallTime first = c.now, synced = first + 1h;
+  status.volume.epoch = 2;
+  status.volume.history = {{.epoch = 1, .time = first},
+                           {.epoch = 2, .cause = EpochCause::kFailover, .base = {1, 9}, .data_time = synced}};
+  status.reports = {{"b", {.snapshot = {1, 5}, .snapshot_time = synced - 1min}}};
+  CHECK((replica_synced_at(status, "b") == synced - 1min));
+  status.reports["b"].snapshot_time = synced + 1min;
+  CHECK((replica_synced_at(status, "b") == first));
+}
+
 TEST_CASE("volume failover: a group goes to a node that has all its volumes") {
   FailoverCluster c;
   c.deploy_group({{"replicas", "2"}}, {{"replicas", "2"}});
