@@ -40,7 +40,7 @@ Task<GroupLock> lock_group(Loop& loop, Group group, AsyncMutex VolumeCopy::* mut
 DataVersion common_version(const VolumeCopies& copies, const VolumeCopy& copy);
 
 // Keeps what an offer says about the replicas, for this node's report to the leader. While the copy is ahead
-// of its group, it also keeps the earlier entry that tells for how long the common version was current.
+// of its group, it also keeps the earlier entry that records how long the common version was current.
 void record_offered_progress(const VolumeCopies& copies, VolumeCopy& copy,
                              const std::vector<ReplicaProgress>& offered);
 
