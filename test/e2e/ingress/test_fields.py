@@ -2,6 +2,7 @@
 
 import http.client
 import os
+import select
 
 import lab
 import net
@@ -126,6 +127,7 @@ class FieldsTest(EngineCase):
         run_routed(self.host, "routes", "shop.test", *(f"--label=panal.ingress.{name}={name}.test {fields}" for name, fields in routes.items()))
         self.client.wait("shop.test", tls=HTTP1)
         until(lambda: self.try_handshake("socket.test"), "the proxy has the route")
+        until(lambda: self.client.get("socket.test").status != 503, "the route has its server")
         websocket = WebSocket(self.client, "socket.test")
         with websocket.sock:
             self.assertTrue(websocket.is_open())
@@ -164,12 +166,22 @@ class FieldsTest(EngineCase):
                 self.docker("run", "-d", "--name", name, "--label", f"panal.ingress={name}.test port=3000", "alpine", "nc", "-lp", "3000", "-e",
                             "sh", "-c", f"read -r line; touch /got; printf '{response}'; cat > /dev/null").check()
                 until(lambda: self.try_handshake(name + ".test"), "the proxy has the route")
-                with self.client.connect("") as sock:
-                    sock.sendall(f"GET / HTTP/1.1\r\nHost: {name}.test\r\n\r\n".encode())
-                    until(lambda: self.host.exec(name, "ls", "/got").code == 0, "the request has arrived")
+                with until(lambda: self.try_open_request(name), "a request has arrived") as sock:
                     if response:
                         sock.recv(4096)
                 self.host.wait_exited(name)
+
+    def try_open_request(self, name):
+        """Returns None if the proxy responds itself, because the route has no server yet or the application does not listen yet."""
+        def has_arrived():
+            return self.host.exec(name, "ls", "/got").code == 0
+        sock = self.client.connect("")
+        sock.sendall(f"GET / HTTP/1.1\r\nHost: {name}.test\r\n\r\n".encode())
+        until(lambda: select.select([sock], [], [], 0)[0] or has_arrived(), "the request has arrived or has a response")
+        if has_arrived():
+            return sock
+        sock.close()
+        return None
 
     def try_handshake(self, host):
         try:
