@@ -1,5 +1,6 @@
 """All views show one list of problems, and it is true of a WireGuard swarm behind NAT."""
 
+import json
 import unittest
 
 import cluster
@@ -43,6 +44,13 @@ class OneListTest(ProblemCase):
         super().setUp()
         self.enterContext(net.name_server(self.cluster.switch, {}, "host", cluster.CLIENT))
         self.manager = self.cluster.host(1)
+        until(lambda: all(self.admitted_nodes(host) == 2 for host in self.cluster.hosts), "each node accepts the other's VXLAN packets")
+
+    @staticmethod
+    def admitted_nodes(host):
+        """A node is ready shortly before the others have its address in their filters. Until then, doctor's probes are dropped."""
+        objects = json.loads(host.run_in("nft", "--json", "list", "ruleset").check().out)["nftables"]
+        return sum(len(entry["set"].get("elem", [])) for entry in objects if entry.get("set", {}).get("name") == "nodes4")
 
     def test_every_view_shows_a_failed_job_and_a_problem_of_another_host(self):
         self.create("nightly", "--mode", "replicated-job", "--restart-condition", "none", "--label", "panal.schedule=0 3 1 1 *",
