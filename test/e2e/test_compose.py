@@ -9,7 +9,7 @@ import net
 from case import EngineCase
 from lab import until
 
-COMPOSE = "/usr/bin/docker-compose"
+COMPOSE = "/usr/bin/docker-compose" if os.path.exists("/usr/bin/docker-compose") else "/usr/libexec/docker/cli-plugins/docker-compose"
 
 
 @unittest.skipUnless(os.path.exists(COMPOSE), "docker-compose is not installed")
