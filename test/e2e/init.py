@@ -16,6 +16,7 @@ import subprocess
 import sys
 
 libc = ctypes.CDLL(None, use_errno=True)
+MS_BIND, MS_REC = 4096, 16384
 
 
 def mount(source, target, kind, flags=0, data=""):
@@ -48,6 +49,17 @@ def mount_own_cgroups(controllers):
         mount("cgroup", "/sys/fs/cgroup/" + name, "cgroup", 0, option)
 
 
+def cover(source, target, shared):
+    """Mounts `source` on `target`. The directories in `shared` stay visible."""
+    below = sorted({path for path in map(os.path.realpath, shared) if path.startswith(target + "/") and os.path.isdir(path)})
+    hidden = {path: os.open(path, os.O_PATH) for path in below}
+    mount(source, target, "none", MS_BIND)
+    for path, descriptor in hidden.items():
+        os.makedirs(path, exist_ok=True)
+        mount(f"/proc/self/fd/{descriptor}", path, "none", MS_BIND | MS_REC)
+        os.close(descriptor)
+
+
 def prepare(setup):
     apparmor = os.path.isdir("/sys/kernel/security/apparmor")
     libc.umount2(b"/sys", 2)  # MNT_DETACH: what is mounted below goes too
@@ -57,7 +69,7 @@ def prepare(setup):
     mount_own_cgroups(setup["controllers"])
     mount("tmpfs", "/run", "tmpfs", 0, "mode=755")
     for source, target in setup["binds"].items():
-        mount(os.path.realpath(source), os.path.realpath(target), "none", 4096)  # MS_BIND
+        cover(os.path.realpath(source), os.path.realpath(target), setup["shared"])
     libc.sethostname(setup["hostname"].encode(), len(setup["hostname"]))
     with open("/proc/sys/net/ipv4/ip_forward", "w") as file:
         file.write("0")

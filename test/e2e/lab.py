@@ -53,6 +53,7 @@ NO_CURRENT_CLIENTS = "the current Docker clients need micromamba"
 PLUGINS = os.path.join("libexec", "docker", "cli-plugins")
 DOCKERD = os.path.join(REPO, "build", "peer", "usr", "sbin", "dockerd")  # bench/peer unpacks it
 DOCKERD_WRITES = ("/var/lib", "/opt")  # dockerd and containerd write here whatever the data root is
+USER_DIRECTORIES = ("/srv", "/home", "/mnt", "/opt")  # Each host has its own, as users' machines do.
 IS_DOCKERD = os.path.basename(ENGINE) == "dockerd"
 HOST_ADDRESS, CLIENT_ADDRESS, OTHER_CLIENT_ADDRESS = "192.0.2.1", "192.0.2.100", "192.0.2.101"
 
@@ -65,7 +66,7 @@ class Host:
     def __init__(self, images=(), engine_flags=(), name="testhost", engine=ENGINE, wired=True, name_server=CLIENT_ADDRESS, private=()):
         """wired: with a client on a wire of its own; else without any link (cluster.py lays them).
         private: directories of the machine that the host replaces with empty ones of its own."""
-        self.private = tuple(private) + (DOCKERD_WRITES if os.path.basename(engine) == "dockerd" else ())
+        self.private = tuple(dict.fromkeys((*USER_DIRECTORIES, *private, *(DOCKERD_WRITES if os.path.basename(engine) == "dockerd" else ()))))
         self.client, self.client_plugins = DOCKER, os.path.join(CLIENTS, PLUGINS)
         self.images, self.engine, self.engine_flags, self.name = images, engine, list(engine_flags), name
         self.wired, self.name_server = wired, name_server
@@ -129,6 +130,7 @@ class Host:
             with open(self.cgroups[0] + "/init/cgroup.procs", "w") as file:
                 file.write(str(self.process.pid))
         setup = {"hostname": self.name, "controllers": controllers, "wired": self.wired, "binds": {self.folder + "/resolv.conf": "/etc/resolv.conf"}}
+        setup["shared"] = [REPO, BIN, BASE, CACHE, *os.environ["PATH"].split(":")]  # They may be below a private directory.
         for path in self.private:
             os.makedirs(self.folder + "/private" + path, exist_ok=True)
             setup["binds"][self.folder + "/private" + path] = path
@@ -136,6 +138,10 @@ class Host:
             raise LabError("the test host did not come up: " + self._tail("init.log"))
         self.init_pid = children_of(self.process.pid)[0]
         self._write_state()
+
+    def path(self, path):
+        """Returns the name under which the test process finds a file of the running host."""
+        return f"/proc/{self.init_pid}/root{path}"
 
     def _write_state(self):
         pid = self.process.pid if self.process else 0
