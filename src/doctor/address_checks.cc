@@ -44,16 +44,23 @@ static std::string list_unserved_sites(const Store& store, const WorkloadFinding
   return list_standalone_sites(store, sites);
 }
 
+// Returns the facts of a holder, with its ID.
+static std::pair<std::string, AddressFacts> find_address_holder(const Store& store,
+                                                                const std::string& address,
+                                                                const WorkloadFindings& findings) {
+  for (const auto& [id, facts] : findings.floating_address)
+    if (facts.role == AddressRole::kHolder && facts.address == address && store.node(id)) return {id, facts};
+  return {};
+}
+
 AddressReport judge_floating_address(const Store& store, const WorkloadFindings& findings) {
   AddressReport report;
   std::vector<std::string> standby;
-  std::string conflict;
   const auto floating = active_floating_address(store);
   for (const auto& [id, facts] : findings.floating_address) {
     const Node* node = store.node(id);
     if (!node || (floating && facts.address != floating->address)) continue;
     if (facts.role == AddressRole::kHolder) report.holders.push_back(display_name(*node));
-    if (facts.role == AddressRole::kHolder) conflict = facts.error;
     if (facts.role != AddressRole::kStandby) continue;
     report.standby.push_back(display_name(*node));
     standby.push_back(display_name(*node) + (facts.error.empty() ? "" : " (" + facts.error + ")"));
@@ -80,9 +87,14 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
     return conclude(WorkloadState::kUnknown, "has an unknown holder, because no leader responds");
   if (report.holders.size() > 1)
     return conclude(WorkloadState::kFailing, "is on several nodes: " + list_first_names(report.holders));
-  if (!conflict.empty())
+  const AddressFacts holder = find_address_holder(store, floating->address, findings).second;
+  if (!holder.error.empty())
     return conclude(WorkloadState::kFailing,
-                    "is on " + report.holders[0] + ", but is also used by " + conflict);
+                    "is on " + report.holders[0] + ", but is also used by " + holder.error);
+  if (!holder.priority_fault.empty())
+    return conclude(
+        WorkloadState::kFailing,
+        "is on " + report.holders[0] + ", but may not move when it should, because " + holder.priority_fault);
   if (report.holders.size() == 1 && !report.standby.empty())
     return conclude(WorkloadState::kWorking,
                     "is on " + report.holders[0] + "; standby: " + list_first_names(standby));
@@ -148,6 +160,7 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
   Problem problem{.kind = ProblemKind::kFloatingAddress,
                   .message = "The floating address " + verdict.message + ".",
                   .object = "swarm"};
+  const auto [holder_id, holder] = find_address_holder(store, floating->address, findings);
   if (verdict.holders.empty()) {
     problem.fix = verdict.standby.empty() ? "Make a node in " + floating->subnet + " available"
                                           : "Stop keepalived on that machine";
@@ -155,6 +168,11 @@ void check_floating_address(const Store& store, const WorkloadFindings& findings
     problem.commands = {"panal node ls", "panal swarm floating-address ADDRESS"};
     for (const std::string& id : choose_address_candidates(store, *floating))
       problem.caused_by.insert(ProblemSubject::node(id));
+  } else if (verdict.holders.size() == 1 && holder.error.empty()) {
+    problem.fix =
+        "Remove the cause, which \"panal logs panal-address\" shows on that node, or exclude the node.";
+    problem.commands = {
+        fmt::format("panal node update --label-add {}=no {}", kFloatingAddressLabel, holder_id)};
   } else if (verdict.holders.size() == 1) {
     problem.fix = "Give that device or container another address, or choose another floating address.";
     problem.commands = {"panal swarm floating-address ADDRESS"};

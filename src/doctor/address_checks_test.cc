@@ -15,12 +15,14 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
     node.state = NodeState::kReady;
   }
   std::map<std::string, std::vector<std::string>> sites;
+  std::string priority_fault;
   const auto problems = [&](const std::map<std::string, AddressRole>& roles) {
     WorkloadFindings findings;
     findings.standalone_sites = sites;
     findings.source = WorkloadFindings::Source::kLeader;
     for (const auto& [id, role] : roles)
-      findings.floating_address[id] = {"192.168.7.240", role, role == kFailed ? "it broke" : ""};
+      findings.floating_address[id] = {"192.168.7.240", role, role == kFailed ? "it broke" : "",
+                                       priority_fault};
     DoctorReport report;
     check_floating_address(store, findings, report);
     std::string text;
@@ -37,6 +39,11 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
   CHECK(problems({{"a", kHolder}, {"b", kFailed}}) ==
         "The node b cannot hold the floating address 192.168.7.240: it broke.");
   CHECK(judge_floating_address(store, {}).state == WorkloadState::kUnknown);
+
+  priority_fault = "it is wrong";
+  CHECK(problems({{"a", kHolder}, {"b", kStandby}}) ==
+        "The floating address 192.168.7.240 is on a, but may not move when it should, because it is wrong.");
+  priority_fault.clear();
 
   sites["a"] = {"blog"};
   CHECK(problems({{"a", kHolder}, {"b", kStandby}}).empty());

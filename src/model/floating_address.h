@@ -42,7 +42,8 @@ inline bool from_name(std::string_view name, AddressRole& role) {
 struct AddressFacts {
   std::string address;
   AddressRole role = AddressRole::kStarting;
-  std::string error = {};  // why the node cannot hold the address
+  std::string error = {};           // why the node cannot hold the address
+  std::string priority_fault = {};  // what is wrong with the priority that a holder advertises
   bool operator==(const AddressFacts&) const = default;
 };
 
@@ -63,6 +64,7 @@ void fields(A& a, AddressFacts& facts) {
   a("Address", facts.address);
   a("Role", facts.role);
   a.opt("Error", facts.error);
+  a.opt("PriorityFault", facts.priority_fault);
 }
 
 }  // namespace panal

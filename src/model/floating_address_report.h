@@ -1,5 +1,6 @@
 // The messages of /panal/floating-address, and of the survey with which a manager checks a new address.
 #pragma once
+#include <optional>
 #include <vector>
 
 #include "model/floating_address.h"
@@ -21,6 +22,7 @@ struct AddressSurvey {
   std::string owner;                 // describes the device that has the address; empty if it is free
   std::vector<uint32_t> router_ids;  // of the VRRP routers on the subnet
   bool has_keepalived = false;
+  std::optional<int> own_priority;  // what this node has advertised for the address; it is not transmitted
 };
 
 struct AddressRequest {

@@ -27,12 +27,17 @@ void LanProbe::on_arp_packet(std::string_view packet) {
     owner_mac += fmt::format("{}{:02x}", owner_mac.empty() ? "" : ":", static_cast<uint8_t>(byte));
 }
 
-void LanProbe::on_ip_packet(std::string_view packet) {
+void LanProbe::on_ip_packet(std::string_view packet, Direction direction) {
   constexpr size_t kMinHeaderBytes = 20, kProtocolOffset = 9;
   if (packet.size() < kMinHeaderBytes || static_cast<uint8_t>(packet[kProtocolOffset]) != kVrrpProtocol)
     return;
   const size_t header_bytes = static_cast<size_t>(packet[0] & 0x0f) * 4;
-  if (packet.size() > header_bytes + 1) router_ids.insert(static_cast<uint8_t>(packet[header_bytes + 1]));
+  constexpr size_t kRouterIdOffset = 1, kPriorityOffset = 2, kFirstAddressOffset = 8;
+  if (packet.size() < header_bytes + kFirstAddressOffset) return;
+  const std::string_view vrrp = packet.substr(header_bytes);
+  router_ids.insert(static_cast<uint8_t>(vrrp[kRouterIdOffset]));
+  if (direction == Direction::kSent && vrrp.substr(kFirstAddressOffset, 4) == probed_address_bytes(address))
+    own_priority = static_cast<uint8_t>(vrrp[kPriorityOffset]);
 }
 
 }  // namespace panal

@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto bytes = as_text(data, size);
   LanProbe probe;
   probe.on_arp_packet(bytes);
-  probe.on_ip_packet(bytes);
+  probe.on_ip_packet(bytes, LanProbe::Direction::kSent);
   MUST(probe.owner_mac.empty() || probe.owner_mac.size() == 17);
 
   const auto packet = decode_discovery_packet(bytes);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/floating_address/keepalived_config.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "base/host_tools.h"
 #include "base/log.h"
@@ -22,7 +21,7 @@ static constexpr Duration kVrrpElectionTime = 2500ms;
 static constexpr Duration kAddressWithdrawTimeout = 10s;
 // A node that has become a candidate just before the holder was drained starts keepalived within this time.
 static constexpr Duration kSuccessorStartTime = 5s;
-static constexpr Duration kConflictCheckInterval = 30s, kConflictRecheckInterval = 3s;
+static constexpr Duration kHolderSurveyInterval = 30s, kHolderRecheckInterval = 3s;
 
 void AddressKeeper::start(std::function<bool()> is_connected) {
   is_connected_ = std::move(is_connected);
@@ -100,10 +99,7 @@ Task<Result<>> AddressKeeper::reconcile() {
     co_return co_await keepalived_.remove(deps_.loop);
   }
   CO_TRY(std::string config, keepalived_config(assignment.floating, *lan));
-  // A lower priority takes effect only after a delay, while a restart hands the address over at once.
-  const bool is_losing_proxy =
-      is_holder && !assignment.runs_proxy && keepalived_.priority() > kMaxLastResortPriority;
-  if (!keepalived_.is_running() || keepalived_.config() != config || is_losing_proxy)
+  if (needs_restart(assignment, config, is_holder))
     co_return co_await start_keepalived(assignment, std::move(config));
 
   holds_since_release15_ =
@@ -118,12 +114,22 @@ Task<Result<>> AddressKeeper::reconcile() {
   co_return Result<>{};
 }
 
+bool AddressKeeper::needs_restart(const AddressAssignment& assignment, const std::string& config,
+                                  bool is_holder) const {
+  if (!keepalived_.is_running() || keepalived_.config() != config) return true;
+  // An upgrade does not move the address from a holder that works. Only a holder's priority can be observed.
+  if (keepalived_.is_outdated() && (!is_holder || !priority_check_.fault().empty())) return true;
+  // A lower priority takes effect only after a delay, while a restart hands the address over at once.
+  return is_holder && !assignment.runs_proxy && keepalived_.priority() > kMaxLastResortPriority;
+}
+
 // An error stays in the facts until keepalived works, so that repeated attempts are one problem.
 Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std::string config) {
   const FloatingAddress& floating = assignment.floating;
   has_served_ = false;
   holds_since_release15_ = false;
   conflict_.clear();
+  priority_check_ = {};
   if (!facts_ || !is_failure(facts_->role) || facts_->address != floating.address)
     report(AddressFacts{floating.address});
   if (std::exchange(started_at_, std::nullopt) && !keepalived_.is_running()) {
@@ -189,18 +195,27 @@ int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder)
 void AddressKeeper::report_role(const std::string& address, bool is_holder) {
   if (!is_holder) {
     conflict_.clear();
+    priority_check_ = {};
     report(AddressFacts{address, AddressRole::kStandby,
                         keepalived_.priority() > kMaxLastResortPriority ? "" : "no sites"});
     return;
   }
-  if (deps_.loop.now() >= next_conflict_check_at_) scope_.spawn(look_for_conflict(address));
-  report(AddressFacts{address, AddressRole::kHolder, conflict_});
+  if (deps_.loop.now() >= next_survey_at_) scope_.spawn(survey_as_holder(address));
+  report(AddressFacts{address, AddressRole::kHolder, conflict_, priority_check_.fault()});
 }
 
-Task<void> AddressKeeper::look_for_conflict(std::string address) {
-  next_conflict_check_at_ = deps_.loop.now() + kConflictCheckInterval;
-  if (const auto survey = co_await deps_.host.survey(std::move(address))) conflict_ = survey->owner;
-  if (!conflict_.empty()) next_conflict_check_at_ = deps_.loop.now() + kConflictRecheckInterval;
+Task<void> AddressKeeper::survey_as_holder(std::string address) {
+  next_survey_at_ = deps_.loop.now() + kHolderSurveyInterval;
+  if (const auto survey = co_await deps_.host.survey(std::move(address))) {
+    conflict_ = survey->owner;
+    // Without a session there is no heartbeat, so keepalived is meant to lower the priority.
+    if (!is_connected_())
+      priority_check_ = {};
+    else if (survey->own_priority)
+      priority_check_.observe(keepalived_.priority(), *survey->own_priority);
+  }
+  if (!conflict_.empty() || priority_check_.has_mismatch())
+    next_survey_at_ = deps_.loop.now() + kHolderRecheckInterval;
 }
 
 void AddressKeeper::report(std::optional<AddressFacts> facts) {
@@ -208,6 +223,9 @@ void AddressKeeper::report(std::optional<AddressFacts> facts) {
   if (facts && is_failure(facts->role))
     log::warn("this node cannot hold the floating address",
               {{"address", facts->address}, {"error", facts->error}});
+  else if (facts && !facts->priority_fault.empty())
+    log::warn("the floating address does not follow this node's priority",
+              {{"address", facts->address}, {"error", facts->priority_fault}});
   else if (facts)
     log::info("floating address role changed",
               {{"address", facts->address}, {"role", std::string(name_of(facts->role))}});

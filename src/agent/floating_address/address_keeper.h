@@ -4,6 +4,7 @@
 // It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
 // Until the first assign(), as on a locked manager, an adopted keepalived stays as it is.
 #pragma once
+#include "agent/floating_address/keepalived_config.h"
 #include "agent/floating_address/keepalived_container.h"
 
 namespace panal {
@@ -47,9 +48,10 @@ class AddressKeeper {
   Task<void> run();
   Task<Result<>> reconcile();
   Task<Result<>> start_keepalived(AddressAssignment assignment, std::string config);
+  bool needs_restart(const AddressAssignment& assignment, const std::string& config, bool is_holder) const;
   int priority(const AddressAssignment& assignment, bool is_holder) const;
   void report_role(const std::string& address, bool is_holder);
-  Task<void> look_for_conflict(std::string address);
+  Task<void> survey_as_holder(std::string address);
   void report(std::optional<AddressFacts> facts);
 
   const Deps deps_;
@@ -66,8 +68,9 @@ class AddressKeeper {
       started_at_;  // Unset if this daemon has not started keepalived, or has seen it end.
   MonoTime next_start_at_;
   MonoTime keep_until_;  // A holder without an assignment hands over at this time.
-  MonoTime next_conflict_check_at_;
+  MonoTime next_survey_at_;
   std::string conflict_;  // Describes another device that has the address which this node holds.
+  PriorityCheck priority_check_;
   std::optional<AddressFacts> facts_;
 
   bool needs_pass_ = false;

@@ -75,4 +75,14 @@ int vrrp_priority(const CandidateState& state) {
   return kHolderPriority + (sites > 0 ? 2 * sites - standby_penalty : -rank_penalty);
 }
 
+void PriorityCheck::observe(int priority, int advertised) {
+  // keepalived lags behind a new priority, and by up to three seconds behind the return of the heartbeat.
+  constexpr int kLastingMismatchCount = 3;
+  const int expected = priority + 1;
+  mismatch_count_ = advertised == expected ? 0 : std::min(mismatch_count_ + 1, kLastingMismatchCount);
+  fault_.clear();
+  if (mismatch_count_ == kLastingMismatchCount)
+    fault_ = fmt::format("keepalived advertises the priority {} instead of {}", advertised, expected);
+}
+
 }  // namespace panal

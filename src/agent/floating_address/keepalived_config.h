@@ -27,4 +27,19 @@ struct CandidateState {
 // keepalived adds this to its base priority of 1.
 int vrrp_priority(const CandidateState& state);
 
+// Compares a holder's advertisements with the result of vrrp_priority(), because keepalived keeps running if
+// it cannot use the priority file or the heartbeat script.
+class PriorityCheck {
+ public:
+  // The observations must be seconds apart.
+  void observe(int priority, int advertised);
+  bool has_mismatch() const { return mismatch_count_ > 0; }
+  // Returns an empty string unless the mismatch lasts.
+  const std::string& fault() const { return fault_; }
+
+ private:
+  int mismatch_count_ = 0;
+  std::string fault_;
+};
+
 }  // namespace panal

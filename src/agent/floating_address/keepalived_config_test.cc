@@ -46,4 +46,17 @@ TEST_CASE("keepalived: the holder from before an upgrade keeps the address while
   CHECK(vrrp_priority(holder) < vrrp_priority({1, false, true, 1, true}));
 }
 
+TEST_CASE("keepalived: a wrong advertised priority is a fault only while it lasts") {
+  PriorityCheck check;
+  for (const int advertised : {114, 114, 234, 1, 1}) {
+    check.observe(233, advertised);
+    CHECK(check.has_mismatch() == (advertised != 234));
+    CHECK(check.fault().empty());
+  }
+  check.observe(233, 1);
+  CHECK(check.fault() == "keepalived advertises the priority 1 instead of 234");
+  check.observe(233, 234);
+  CHECK(check.fault().empty());
+}
+
 }  // namespace panal

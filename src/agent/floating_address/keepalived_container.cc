@@ -1,5 +1,6 @@
 #include "agent/floating_address/keepalived_container.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "agent/floating_address/keepalived_config.h"
@@ -13,6 +14,10 @@ static constexpr int kKeepalivedStopSeconds = 3;
 // The next holder resets the connections that are still open. So new ones are deferred for this long, while
 // short requests finish. Clients repeat their first packet after a second, and then reach the next holder.
 static constexpr Duration kHandoverDrainTime = 700ms;
+// From 2.2.8, keepalived ignores a priority file on a read-only mount. So the mount is writable, but its
+// files belong to another user, and the container lacks the capabilities to change them.
+static constexpr const char* kKeepalivedConfigMount = "/address";
+static constexpr uint32_t kKeepalivedConfigOwner = 1;
 
 void KeepalivedContainer::adopt() {
   for (const auto& [id, live] : containers_.all())
@@ -24,11 +29,23 @@ void KeepalivedContainer::adopt() {
   (void)std::from_chars(priority.data(), priority.data() + priority.size(), priority_);  // Otherwise it is 0.
 }
 
+bool KeepalivedContainer::is_outdated() const {
+  return live_ && std::ranges::any_of(live_->record.host.mounts, [](const Mount& mount) {
+           return mount.target == kKeepalivedConfigMount && mount.read_only;
+         });
+}
+
+// keepalived never reads a partial file.
+Result<> KeepalivedContainer::write_config_file(const std::string& name, std::string_view content) {
+  const std::string next = dir_ + "/config/next";
+  TRYV(files().write_file(next, content, 0644));
+  TRYV(files().chown(next, kKeepalivedConfigOwner, kKeepalivedConfigOwner));
+  return files().rename(next, dir_ + "/config/" + name);
+}
+
 Result<> KeepalivedContainer::set_priority(int priority) {
   if (priority == priority_) return {};
-  // keepalived must never read a partial file.
-  TRYV(files().write_file(dir_ + "/config/next", std::to_string(priority) + "\n"));
-  TRYV(files().rename(dir_ + "/config/next", dir_ + "/config/priority"));
+  TRYV(write_config_file("priority", std::to_string(priority) + "\n"));
   priority_ = priority;
   return {};
 }
@@ -38,9 +55,14 @@ Result<> KeepalivedContainer::send_heartbeat() { return files().write_file(dir_ 
 
 Result<> KeepalivedContainer::write_files(const std::string& config, int priority) {
   has_files_ = true;
-  TRYV(files().make_dirs(dir_ + "/config"));
-  TRYV(files().write_file(dir_ + "/config/keepalived.conf", config));
-  TRYV(files().write_file(dir_ + "/config/heartbeat.sh", kKeepalivedHeartbeatScript));
+  TRYV(files().make_dirs(dir_));
+  TRYV(files().make_dirs(dir_ + "/config", 0755));
+  TRYV(files().chown(dir_ + "/config", kKeepalivedConfigOwner, kKeepalivedConfigOwner));
+  TRYV(write_config_file("keepalived.conf", config));
+  TRYV(write_config_file("heartbeat.sh", kKeepalivedHeartbeatScript));
+  // A reproducible build, such as Debian 13's, exits without a file of its build options, which it only
+  // prints.
+  TRYV(files().write_file(dir_ + "/build-options", "\n"));
   TRYV(files().write_file(dir_ + "/passwd", "root:x:0:0::/:/bin/sh\n"));
   TRYV(send_heartbeat());
   config_ = config;
@@ -53,13 +75,16 @@ HostConfig KeepalivedContainer::host_config(const std::string& program) {
   host.network_mode = "host";
   host.cap_add = {"NET_ADMIN", "NET_RAW", "SETGID"};  // It clears its groups before it runs a script.
   host.tmpfs = {{"/run", "size=1m"}, {"/tmp", "size=1m"}};
-  host.mounts.insert(
-      host.mounts.end(),
-      {system_mount(program, "/bin/keepalived"),
-       system_mount(files().real_path("/bin/sh").value_or("/bin/sh"), "/bin/sh"),
-       system_mount(dir_ + "/passwd", "/etc/passwd"), system_mount(dir_ + "/config", "/address"),
-       system_mount(dir_ + "/heartbeat", "/run/heartbeat")});
-  host.mounts.back().read_only = false;
+  host.mounts.insert(host.mounts.end(),
+                     {system_mount(program, "/bin/keepalived"),
+                      system_mount(dir_ + "/build-options", "/bin/keepalived.config-opts"),
+                      system_mount(files().real_path("/bin/sh").value_or("/bin/sh"), "/bin/sh"),
+                      system_mount(dir_ + "/passwd", "/etc/passwd")});
+  for (Mount mount : {system_mount(dir_ + "/config", kKeepalivedConfigMount),
+                      system_mount(dir_ + "/heartbeat", "/run/heartbeat")}) {
+    mount.read_only = false;
+    host.mounts.push_back(std::move(mount));
+  }
   return host;
 }
 

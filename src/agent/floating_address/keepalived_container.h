@@ -19,6 +19,9 @@ class KeepalivedContainer {
   bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
   const std::string& config() const { return config_; }
   int priority() const { return priority_; }
+  // Returns whether the container is from release 0.16.1 or earlier, in which only a keepalived before 2.2.8
+  // follows the priority.
+  bool is_outdated() const;
 
   Task<Result<>> start(std::string config, int priority);
   Result<> set_priority(int priority);
@@ -30,6 +33,7 @@ class KeepalivedContainer {
 
  private:
   HostFiles& files() { return containers_.host_files(); }
+  Result<> write_config_file(const std::string& name, std::string_view content);
   Result<> write_files(const std::string& config, int priority);
   HostConfig host_config(const std::string& program);
 

@@ -91,10 +91,11 @@ static void receive_lan_probe_round(int socket, LanProbe& probe) {
         ::recvfrom(socket, buffer.data(), buffer.size(), 0, reinterpret_cast<sockaddr*>(&from), &from_size);
     if (size <= 0) continue;
     const std::string_view packet(buffer.data(), static_cast<size_t>(size));
+    using enum LanProbe::Direction;
     if (from.sll_protocol == htons(ETHERTYPE_ARP))
       probe.on_arp_packet(packet);
     else
-      probe.on_ip_packet(packet);
+      probe.on_ip_packet(packet, from.sll_pkttype == PACKET_OUTGOING ? kSent : kReceived);
   }
 }
 
@@ -144,6 +145,7 @@ Task<Result<AddressSurvey>> LinuxAddressHost::survey(std::string address) {
   };
   CO_TRY(const LanProbe probe, co_await blocking(loop_, run, Lane::kRemote));
   result.router_ids.assign(probe.router_ids.begin(), probe.router_ids.end());
+  result.own_priority = probe.own_priority;
   if (!probe.owner_mac.empty()) result.owner = "the device " + probe.owner_mac;
   // A host does not respond to its own requests.
   CO_TRY(const std::string own, find_interface(address));

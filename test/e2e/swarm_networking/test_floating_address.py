@@ -16,7 +16,7 @@ CLOSED_FIREWALL = """add table ip filter; add chain ip filter INPUT { type filte
 insert rule ip filter INPUT ct state established accept"""
 
 
-class FloatingAddressTest(OwnClusterCase):
+class FloatingAddressCase(OwnClusterCase):
     managers, workers = 1, 1
     images = ("echo",)
     long = True
@@ -49,6 +49,38 @@ class FloatingAddressTest(OwnClusterCase):
     def keepalived_pid(self, host):
         return str(host.inspect(KEEPALIVED)["State"]["Pid"])
 
+
+class NewKeepalivedTest(FloatingAddressCase):
+    @classmethod
+    def make_cluster(cls):
+        cluster = super().make_cluster()
+        for host in cluster.hosts:
+            host.has_debian_13_programs = True
+        return cluster
+
+    def test_the_address_follows_the_priorities_and_a_wrong_one_is_reported(self):
+        self.docker("node", "update", "--label-add", "panal.floating-address=no", "node2").check()
+        self.set_address(ADDRESS)
+        self.assertEqual(self.swarm.wait_settled(standby=0), 1)
+        without_capabilities = ("setpriv", "--bounding-set=-all", "sh", "-c")
+        for change in ("echo > priority", "ln -s /etc/passwd next", "chmod 777 ."):
+            refused = self.manager.run_in(*without_capabilities, f"cd {self.manager.exec_root}/address/config && {change}")
+            self.assertRegex(refused.err, "Permission denied|not permitted")
+            self.assertNotIn("cd", refused.err)
+
+        self.manager.run_in("sh", "-c", f"echo 0 > {self.manager.exec_root}/address/config/priority").check()
+        self.wait_problem("keepalived advertises the priority 1 instead of 234")
+        self.manager.run_in("sh", "-c", f"echo 233 > {self.manager.exec_root}/address/config/priority").check()
+        until(lambda: self.manager.api("GET", "/panal/floating-address").json["State"] == "working", "the fault ends", PATIENCE)
+
+        self.docker("node", "update", "--label-rm", "panal.floating-address", "node2").check()
+        self.worker.load("echo")
+        run_routed(self.worker, "solo", "solo.test")
+        self.wait_holders(2)
+        Client(self.cluster.switch, ADDRESS, "host").wait("solo.test", tls=HTTP1)
+
+
+class FloatingAddressTest(FloatingAddressCase):
     def test_the_address_survives_its_holder(self):
         self.swarm.deploy()
         for host in self.cluster.hosts:
