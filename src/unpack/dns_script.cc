@@ -2,7 +2,8 @@
 // libraries, but no capabilities and none of its data.
 #include "io/dns_script.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -37,31 +38,69 @@ constexpr std::pair<std::string_view, const char*> kRequiredVariables[] = {{"acm
                                                                            {"acmedns", "ACMEDNS_PASSWORD"},
                                                                            {"aws", "AWS_ACCESS_KEY_ID"},
                                                                            {"aws", "AWS_SECRET_ACCESS_KEY"}};
+// Stored credentials may have these, which the scripts of acme.sh 3.1.1 needed and later ones do not read.
+constexpr std::string_view kRetiredDnsVariables[] = {"DNSEXIT_AUTH_USER", "DNSEXIT_AUTH_PASS"};
 
 std::string script_path(const std::string& dir, const std::string& provider) {
   return fmt::format("{}/dnsapi/dns_{}.sh", dir, provider);
 }
 
-// The host's copies precede Panal's, so that a user can follow a change of the provider's API.
-Result<std::string> find_acme_sh(const std::string& provider) {
+struct AcmeShCopy {
+  std::string dir;
+  std::vector<int64_t> version;  // empty if it is unknown
+};
+
+std::string suggest_newer_acme_sh(const AcmeShCopy& copy) {
+  return fmt::format("a newer acme.sh than {} may help: unpack one into /usr/local/share/acme.sh",
+                     copy.version.empty() ? copy.dir : fmt::to_string(fmt::join(copy.version, ".")));
+}
+
+// Takes the numbers of the line "VER=3.1.1".
+std::vector<int64_t> parse_acme_sh_version(std::string_view program) {
+  constexpr std::string_view kPrefix = "\nVER=";
+  std::vector<int64_t> version;
+  const size_t at = program.find(kPrefix);
+  if (at == program.npos) return version;
+  program.remove_prefix(at + kPrefix.size());
+  for (const std::string& number : split(program.substr(0, program.find_first_not_of("0123456789.")), '.'))
+    version.push_back(parse_int(number).value_or(0));
+  return version;
+}
+
+// The newest copy comes first, because providers change their APIs. Among equal ones, the host's do.
+Result<std::vector<AcmeShCopy>> list_acme_sh_copies() {
+  std::error_code error;
+  const std::string bundled =
+      std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "acme.sh";
+  std::vector<AcmeShCopy> copies;
+  for (std::string dir : {"/usr/local/share/acme.sh", "/usr/share/acme.sh", bundled.c_str()}) {
+    if (!dir.starts_with('/') || !exists(dir + "/acme.sh")) continue;
+    TRY(const std::string program, read_file(dir + "/acme.sh"));
+    const AcmeShCopy copy{dir, parse_acme_sh_version(program)};
+    copies.insert(std::ranges::upper_bound(copies, copy.version, std::greater{}, &AcmeShCopy::version), copy);
+  }
+  return copies;
+}
+
+Result<AcmeShCopy> find_acme_sh(const std::string& provider) {
   if (std::ranges::count(kUnsupportedProviders, provider) > 0)
     return fail(Code::kInvalid, "this provider needs files or commands of the host: use --dns-job");
   if (provider == "dreamhost")
     return fail(Code::kInvalid, "this provider's script reports success for a wrong key: use --dns-job");
-  std::error_code error;
-  const std::string bundled =
-      std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "acme.sh";
-  std::string installed;
-  for (std::string dir : {"/usr/local/share/acme.sh", "/usr/share/acme.sh", bundled.c_str()}) {
-    if (!dir.starts_with('/') || !exists(dir + "/acme.sh")) continue;
-    if (exists(script_path(dir, provider))) return dir;
-    installed = dir;
-  }
-  if (installed.empty())
+  if (provider == "hetzner")
+    return fail(Code::kInvalid,
+                "Hetzner has closed this provider's API: use the provider hetznercloud, with a token of the "
+                "Hetzner Console in HETZNER_TOKEN");
+  TRY(const auto copies, list_acme_sh_copies());
+  if (copies.empty())
     return fail(Code::kUnsupported,
                 "acme.sh is not installed: install the package acme.sh, or unpack a release of it into "
                 "/usr/local/share/acme.sh");
-  return fail(Code::kInvalid, "no such provider: use a NAME from " + script_path(installed, "NAME"));
+  for (const AcmeShCopy& copy : copies)
+    if (exists(script_path(copy.dir, provider))) return copy;
+  return fail(Code::kInvalid,
+              fmt::format("no such provider: use a NAME from {} ({})",
+                          script_path(copies.front().dir, "NAME"), suggest_newer_acme_sh(copies.front())));
 }
 
 Result<> require_program(const std::string& program, const std::string& package) {
@@ -93,6 +132,7 @@ Result<> check_variables(const std::string& dir, const AcmeShInput& input) {
   TRY(const std::string script, read_file(path));
   TRY(const std::string library, read_file(dir + "/acme.sh"));
   for (const auto& [name, value] : input.variables) {
+    if (std::ranges::count(kRetiredDnsVariables, name) > 0) continue;
     if (name != "USER" && reads_variable(script, name) && !reads_variable(library, name)) continue;
     const std::string known = join(traefik_dns_variables(input.provider), ", ");
     return fail(Code::kInvalid, fmt::format("unknown variable {}: use {}the options at the top of {}", name,
@@ -128,8 +168,8 @@ Result<> run_dns_script() {
   TRY(const auto job, decode_json<DnsScriptJob>(text));
   TRYV(check_dns_credentials(job.credentials));
   const AcmeShInput input = translate_for_acme_sh(job.credentials);
-  TRY(const std::string dir, find_acme_sh(input.provider));
-  TRYV(check_variables(dir, input));
+  TRY(const AcmeShCopy copy, find_acme_sh(input.provider));
+  TRYV(check_variables(copy.dir, input));
   TRYV(require_programs(input.provider));
 
   ChildProgram shell{
@@ -137,13 +177,14 @@ Result<> run_dns_script() {
       .argv = {"/bin/sh", kDriverPath, input.provider, job.is_removal ? "rm" : "add", job.name, job.value},
       .env = {fmt::format("PATH={}", kProgramPath), "HOME=/tmp",
               fmt::format("CURL_CA_BUNDLE={}", kCaBundlePath)},
-      .confine = [&] { return enter_program_sandbox(describe_shell_sandbox(dir, input)); },
+      .confine = [&] { return enter_program_sandbox(describe_shell_sandbox(copy.dir, input)); },
       .timeout = kDnsScriptTimeout};
   for (const auto& [name, value] : input.variables) shell.env.push_back(fmt::format("{}={}", name, value));
   TRY(const int status, run_child_program(std::move(shell)));
   if (status == kDnsScriptUnreachable) return fail(Code::kUnavailable, "its API is unavailable");
   if (status == kDnsScriptDenied) return fail(Code::kInvalid, "it has rejected the credentials");
-  if (status != 0) return fail(Code::kInvalid, "its script has failed");
+  if (status != 0)
+    return fail(Code::kInvalid, fmt::format("its script has failed ({})", suggest_newer_acme_sh(copy)));
   return {};
 }
 

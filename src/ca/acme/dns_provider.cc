@@ -58,27 +58,33 @@ Task<bool> DnsProvider::wait_for_record(DnsRecord record, Duration timeout) {
   co_return true;
 }
 
-Task<Result<std::string>> DnsProvider::test(DnsCredentials credentials, std::string host, Duration timeout) {
+Task<Result<DnsTestResult>> DnsProvider::test(DnsCredentials credentials, std::string host,
+                                              Duration timeout) {
   const DnsRecord record{challenge_record_name(host), base64url(deps_.entropy.bytes(kChallengeDigestBytes))};
-  std::string warning;
-  for (const DnsStep step : {DnsStep::kPresent, DnsStep::kCleanup}) {
-    std::string output;
-    auto changed = co_await change(credentials, step, record, output);
-    if (!output.empty())
-      output = ":\n" + redact_dns_output(output, credentials).substr(0, kMaxShownOutputBytes);
-    if (!changed) {
-      changed.error().message += output;
-      co_return fail(changed.error());
-    }
-    // Some APIs reject a key with the status 200, and some scripts ignore the response.
-    if (step == DnsStep::kPresent && !co_await wait_for_record(record, timeout))
-      warning = fmt::format(
-          "the DNS credentials are not verified, because the test record {} did not appear. They may be "
-          "wrong, "
-          "the provider may be slow, or this node may see a private zone. The script reported no error{}",
-          record.name, output.empty() ? "." : output);
+  std::string output;
+  const auto with_output = [&](const std::string& message) {
+    if (output.empty()) return message;
+    return message + ":\n" + redact_dns_output(output, credentials).substr(0, kMaxShownOutputBytes);
+  };
+  if (auto created = co_await change(credentials, DnsStep::kPresent, record, output); !created) {
+    created.error().message = with_output(created.error().message);
+    co_return fail(created.error());
   }
-  co_return warning;
+
+  // Some APIs reject a key with the status 200, and some scripts ignore the response.
+  DnsTestResult result{.has_record_appeared = co_await wait_for_record(record, timeout)};
+  if (!result.has_record_appeared)
+    result.warnings.push_back(with_output(fmt::format(
+        "the DNS credentials are not verified, because the test record {} did not appear. They may be wrong, "
+        "the provider may be slow, or this node may see a private zone. The script reported no error",
+        record.name)));
+
+  output.clear();
+  if (const auto removed = co_await change(credentials, DnsStep::kCleanup, record, output); !removed)
+    result.warnings.push_back(
+        with_output("the test record stays until you delete it, and so will those of orders: " +
+                    removed.error().message));
+  co_return result;
 }
 
 }  // namespace panal::acme

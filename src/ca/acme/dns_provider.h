@@ -10,6 +10,11 @@ constexpr const char* kNoDnsCredentials =
     "this node lacks the DNS provider's credentials, which only managers have: use a service or a manager, "
     "or outside a swarm run panal ingress acme --dns-credentials";
 
+struct DnsTestResult {
+  bool has_record_appeared = false;
+  std::vector<std::string> warnings = {};
+};
+
 class DnsProvider {
  public:
   struct Deps {
@@ -26,10 +31,11 @@ class DnsProvider {
   bool is_known_to_lack_credentials() const { return deps_.lacks_credentials(); }
   // The error is logged and shown to all users, so it has none of the script's output.
   Task<Result<>> run(DnsStep step, DnsRecord record);
-  // Creates and removes a record for the host. The error ends with the script's redacted output.
-  // Returns a warning unless the name servers have the record within `timeout`. That is no error, because
-  // this node may see another zone than the CA, and some providers take minutes.
-  Task<Result<std::string>> test(DnsCredentials credentials, std::string host, Duration timeout);
+  // Creates and removes a record for the host. Errors and warnings end with the script's redacted output.
+  // It warns unless the name servers have the record within `timeout`. That is no error, because this node
+  // may see another zone than the CA, and some providers take minutes. As in an order, neither is a failed
+  // removal.
+  Task<Result<DnsTestResult>> test(DnsCredentials credentials, std::string host, Duration timeout);
 
  private:
   Task<bool> wait_for_record(DnsRecord record, Duration timeout);

@@ -346,7 +346,10 @@ TEST_CASE("a node without the DNS provider's credentials uses HTTP-01, and repor
 TEST_CASE("a test of DNS credentials warns if the script succeeds, but its record does not appear") {
   TestNode node;
   const DnsCredentials credentials{"cloudflare", {{"CF_Token", "token"}}};
-  const std::string warning = node.wait(node.dns_provider().test(credentials, "example.org", 2s)).value();
+  const auto result = node.wait(node.dns_provider().test(credentials, "example.org", 2s)).value();
+  CHECK(!result.has_record_appeared);
+  REQUIRE(result.warnings.size() == 1);
+  const std::string& warning = result.warnings.front();
   CHECK(warning.contains("not verified"));
   CHECK(warning.contains("the script's output"));
   CHECK(node.dns_job.steps.at(1) == "ACME_STEP=cleanup ACME_NAME=_acme-challenge.example.org");

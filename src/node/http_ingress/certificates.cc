@@ -166,16 +166,16 @@ Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSetti
   DnsCredentials credentials = co_await dns_credentials_.get();
   if (acme.dns_credentials) credentials = {settings.acme.dns_provider, *acme.dns_credentials};
   if (credentials.empty()) co_return fail(Code::kConflict, acme::kNoDnsCredentials);
+  Duration timeout = kTestRecordTimeout;
   for (const std::string& host : hosts) {
-    // After one record has not appeared, the command does not wait for the others.
-    auto tested =
-        co_await dns_provider_.test(credentials, host, warnings.empty() ? kTestRecordTimeout : Duration{});
-    if (tested && !tested->empty()) warnings.push_back(*tested);
-    if (tested) continue;
-    if (acme.dns_test_domains.empty() && hosts.size() > 1)
+    auto tested = co_await dns_provider_.test(credentials, host, timeout);
+    if (!tested && acme.dns_test_domains.empty() && hosts.size() > 1)
       tested.error().message +=
           "\nIf " + host + " does not use ACME, name the domains that do with --dns-test.";
-    co_return fail(tested.error());
+    if (!tested) co_return fail(tested.error());
+    warnings.insert(warnings.end(), tested->warnings.begin(), tested->warnings.end());
+    // After one record has not appeared, the command does not wait for the others.
+    if (!tested->has_record_appeared) timeout = {};
   }
   co_return credentials;
 }

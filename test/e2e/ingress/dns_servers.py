@@ -1,11 +1,11 @@
-"""BIND and a mock of Cloudflare's API, on the switch of a test cluster.
+"""BIND and a mock of the APIs of Cloudflare and IONOS, on the switch of a test cluster.
 
     dns = DnsServers(cluster.switch).start()
     ca = Pebble(cluster.switch).start(name_server=False)
     dns.trust_on(cluster.host(1))
 
 BIND is the resolver of the nodes, and accepts updates (RFC 2136) for example.org and example.net. The mock is this file run as a
-program. It has the zone example.org, and the routes and response envelope of API v4 for zones and DNS records.
+program. It has the zone example.org, and the routes and response envelopes for zones and DNS records.
 """
 
 import http.server
@@ -23,6 +23,8 @@ from pebble import ADDRESS
 from talk import until
 
 API_HOST, ZONE, ZONE_ID = "api.cloudflare.com", "example.org", "5f1e" * 8
+IONOS_HOST, IONOS_KEY = "api.hosting.ionos.com", "prefix.test-secret"
+ZONES = (ZONE, "example.net", API_HOST, IONOS_HOST)
 TOKEN, READ_ONLY_TOKEN = "test-token-that-edits", "test-token-that-reads"
 EMAIL, GLOBAL_KEY = "me@example.org", "test-global-key"
 TSIG_SECRET = "c2VjcmV0LWtleS1vZi10aGlydHktdHdvLWJ5dGVzISE="
@@ -40,13 +42,13 @@ class DnsServers:
         os.mkdir(self.folder)
         self.root, _ = make_authority(self.folder)
         request = openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=api", "-keyout", self.path("api.key"))
-        self.write("api.crt", sign(self.folder, "authority", request, "/CN=api", [f"DNS:{API_HOST}"]))
+        self.write("api.crt", sign(self.folder, "authority", request, "/CN=api", [f"DNS:{API_HOST}", f"DNS:{IONOS_HOST}"]))
         self.accept_token(TOKEN)
         config = f"""options {{ directory "{self.folder}"; pid-file none; session-keyfile none; listen-on {{ {ADDRESS}; }}; listen-on-v6 {{ none; }};
                                 recursion no; dnssec-validation no; notify no; }};
                      controls {{ }};
                      key acme {{ algorithm hmac-sha256; secret "{TSIG_SECRET}"; }};\n"""
-        for zone in (ZONE, "example.net", API_HOST):
+        for zone in ZONES:
             self.write(zone, f"$TTL 60\n@ SOA ns admin 1 60 60 600 60\n@ NS ns\n@ A {ADDRESS}\nns A {ADDRESS}\n")
             config += f'zone {zone} {{ type primary; file "{zone}"; allow-update {{ key acme; }}; }};\n'
         self.write("named.conf", config)
@@ -65,7 +67,7 @@ class DnsServers:
                           ("api.log", [sys.executable, "-B", os.path.realpath(__file__), self.folder])):
             self.switch._ask({"op": "spawn", "argv": argv, "env": environment, "log": self.path(log)})
         until(lambda: os.path.exists(self.path("ready")), "the mock listens")
-        until(lambda: all(self.records(zone, "A") == [ADDRESS] for zone in (ZONE, "example.net", API_HOST)), "BIND has its zones")
+        until(lambda: all(self.records(zone, "A") == [ADDRESS] for zone in ZONES), "BIND has its zones")
         return self
 
     def trust_on(self, host):
@@ -84,13 +86,16 @@ class DnsServers:
         return self.switch.run_in("dig", "+short", "+tries=1", f"@{ADDRESS}", name, kind).out.split()
 
 
-class Cloudflare(http.server.BaseHTTPRequestHandler):
+class ProviderApi(http.server.BaseHTTPRequestHandler):
     records = {}
 
     def reply(self, status, result, errors=()):
         body = {"result": result, "success": not errors, "errors": errors, "messages": []}
         if isinstance(result, list):
             body["result_info"] = {"page": 1, "per_page": 20, "count": len(result), "total_count": len(result), "total_pages": 1}
+        self.send_json(status, body)
+
+    def send_json(self, status, body):
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
         content = json.dumps(body, separators=(",", ":")).encode()
@@ -110,11 +115,34 @@ class Cloudflare(http.server.BaseHTTPRequestHandler):
     def publish(self, action, record):
         subprocess.run(NSUPDATE, input=update_script(f'{action} {record["name"]} {record["ttl"]} {record["type"]} "{record["content"]}"'), text=True, check=True)
 
+    def respond_as_ionos(self, path, body):
+        zone_path = f"/dns/v1/zones/{ZONE_ID}"
+        if self.headers["X-API-Key"] != IONOS_KEY:
+            self.send_json(401, {"message": "Invalid API key."})
+        elif len(self.headers.get_all("Content-Type", [])) > 1:
+            self.send_json(400, {"message": "Repeated header."})
+        elif (self.command, path) == ("GET", "/dns/v1/zones"):
+            self.send_json(200, [{"name": ZONE, "id": ZONE_ID, "type": "NATIVE"}])
+        elif (self.command, path) == ("GET", zone_path):
+            self.send_json(200, {"records": [{**record, "content": f'"{record["content"]}"'} for record in self.records.values()]})
+        elif (self.command, path) == ("POST", zone_path + "/records"):
+            record = {**json.loads(body)[0], "id": secrets.token_hex(16)}
+            self.records[record["id"]] = record
+            self.publish("add", record)
+            self.send_json(201, [record])
+        elif self.command == "DELETE" and (record := self.records.pop(path.removeprefix(zone_path + "/records/"), None)):
+            self.publish("delete", record)
+            self.send_json(200, {})
+        else:
+            self.send_json(404, {"message": "Not found."})
+
     def respond(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
         url = urllib.parse.urlsplit(self.path)
         query, records_path = dict(urllib.parse.parse_qsl(url.query)), f"/client/v4/zones/{ZONE_ID}/dns_records"
-        if not self.is_authorized():
+        if self.headers["Host"] == IONOS_HOST:
+            self.respond_as_ionos(url.path, body)
+        elif not self.is_authorized():
             self.refuse(403, 10000, "Authentication error")
         elif (self.command, url.path) == ("GET", "/client/v4/zones"):
             self.reply(200, [{"id": ZONE_ID, "name": ZONE, "status": "active"}] if query.get("name", ZONE) == ZONE else [])
@@ -136,7 +164,7 @@ class Cloudflare(http.server.BaseHTTPRequestHandler):
 
 def serve(folder):
     os.chdir(folder)
-    server = http.server.HTTPServer((ADDRESS, 443), Cloudflare)
+    server = http.server.HTTPServer((ADDRESS, 443), ProviderApi)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain("api.crt", "api.key")
     server.socket = context.wrap_socket(server.socket, server_side=True)

@@ -1,14 +1,15 @@
-"""DNS-01 with the providers of acme.sh, against pebble, BIND and a mock of Cloudflare's API."""
+"""DNS-01 with the providers of acme.sh, against pebble, BIND and a mock of two providers' APIs."""
 
 import hmac
 import os
 import pathlib
+import re
 import shutil
 import time
 
 import cluster
 from case import OwnClusterCase, _Case
-from ingress.dns_servers import EMAIL, GLOBAL_KEY, READ_ONLY_TOKEN, RFC2136, TOKEN, TSIG_SECRET, DnsServers
+from ingress.dns_servers import EMAIL, GLOBAL_KEY, IONOS_KEY, READ_ONLY_TOKEN, RFC2136, TOKEN, TSIG_SECRET, DnsServers
 from ingress.test_certificates import PORT, CertificateSteps
 from pebble import Pebble
 from talk import until
@@ -48,11 +49,12 @@ class ProviderSteps(CertificateSteps):
 
 
 class DnsProvidersTest(ProviderSteps, _Case):
-    """One machine without a swarm."""
+    """One machine without a swarm, which has the archive's acme.sh in /usr/share."""
 
     @classmethod
     def setUpClass(cls):
         cls.cluster = cluster.Cluster(managers=1, workers=0, images=("hostname",))
+        cls.cluster.host(1).has_debian_13_programs = True
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.__enter__()
         cls.dns = DnsServers(cls.cluster.switch).start()
@@ -72,6 +74,7 @@ class DnsProvidersTest(ProviderSteps, _Case):
                 ("cloudflare", f"CF_Token={TOKEN}\nHTTPS_INSECURE=1", "example.org", "unknown variable HTTPS_INSECURE"),
                 ("cloudflare", TOKEN, "example.org", "line 1 of the DNS credentials"),
                 ("cloudfare", f"CF_Token={TOKEN}", "example.org", "no such provider"),
+                ("hetzner", "HETZNER_API_KEY=key", "example.org", "use the provider hetznercloud"),
                 ("dreamhost", "DH_API_KEY=wrong", "example.org", "use --dns-job"),
                 ("rfc2136", RFC2136.replace("c2Vj", "AAAA"), "example.org", "BADSIG")):
             with self.subTest(error):
@@ -96,14 +99,37 @@ class DnsProvidersTest(ProviderSteps, _Case):
         until(lambda: self.dns.records("challenges.example.net") == ['"other"'], "only the other record is left")
         self.assertNotIn(TSIG_SECRET, pathlib.Path(self.cluster.host(1).log).read_text())
 
-    def test_a_script_is_confined_and_its_credentials_stay_text_and_secret(self):
+    def install_local_copy(self):
+        """Returns the host's /usr/local/share/acme.sh, which has no providers."""
         host = self.cluster.host(1)
-        copy = pathlib.Path(host.scratch, "share", "acme.sh")
-        (copy / "dnsapi").mkdir(parents=True)
-        shutil.copy(shutil.which("acme.sh", path="/usr/local/share/acme.sh:/usr/share/acme.sh"), copy)
-        (copy / "dnsapi" / "dns_probe.sh").write_text(PROBE)
-        host.run_in("mount", "--bind", str(copy.parent), "/usr/local/share").check()
+        host.run_in("mount", "-t", "tmpfs", "none", "/usr/local/share").check()
         self.addCleanup(host.run_in, "umount", "/usr/local/share")
+        copy = pathlib.Path(host.path("/usr/local/share/acme.sh"))
+        (copy / "dnsapi").mkdir(parents=True)
+        shutil.copy(host.path("/usr/share/acme.sh/acme.sh"), copy)
+        return copy
+
+    def test_the_newest_copy_is_used_and_a_failed_removal_is_a_warning(self):
+        copy = self.install_local_copy()
+        program = (copy / "acme.sh").read_text()
+        script = pathlib.Path(self.cluster.host(1).path("/usr/share/acme.sh/dnsapi/dns_ionos.sh")).read_text()
+        (copy / "dnsapi" / "dns_ionos.sh").write_text(script + 'dns_ionos_rm() { _err "not found"; return 1; }\n')
+
+        def test_with_local_version(version, domain):
+            (copy / "acme.sh").write_text(re.sub(r"(?m)^VER=.*", "VER=" + version, program))
+            return self.set_provider("ionos", "IONOS_API_KEY=" + IONOS_KEY, domain).check()
+
+        self.assertIn("has created and removed", test_with_local_version("3.1.1", "example.org").out)
+        self.assertEqual(self.dns.records("_acme-challenge.example.org"), [])
+        self.panal("ingress", "acme", "--off").check()
+        done = test_with_local_version("10.0.0", "kept.example.org")
+        self.assertRegex(done.err, r"WARNING: .*cannot remove _acme-challenge.kept.example.org .*a newer acme.sh than 10.0.0 may help.*\nnot found")
+        self.assertNotIn("has created and removed", done.out)
+        self.assertIn("with the provider ionos", self.panal("ingress", "acme").check().out)
+
+    def test_a_script_is_confined_and_its_credentials_stay_text_and_secret(self):
+        copy = self.install_local_copy()
+        (copy / "dnsapi" / "dns_probe.sh").write_text(PROBE)
         short, long = hmac.digest(b"\0\xff\x36", b"text", "sha256"), hmac.digest(bytes(64) + b"\7", b"text", "sha1")
         done = self.set_provider("probe", f"PROBE_Token=it's $(echo a) `echo b` \\n *\nPROBE_Short={short.hex()}\nPROBE_Long={long.hex()}")
         self.assertFails(done, "rejected the credentials:\nsaved as text\nshort key\nlong key\nclean arguments\nconfined\ntoken [redacted]\n")
