@@ -106,8 +106,8 @@ Result<> TaskSecrets::write_file_as(const std::string& path, const std::string& 
 
 // Truncates all secret and config files of a task to zero bytes.
 static Result<> empty_files(const std::string& task_dir) {
-  for (const auto& kind : list_dir(task_dir))
-    for (const auto& name : list_dir(task_dir + "/" + kind)) {
+  for (const auto& kind : list_dir_or_empty(task_dir))
+    for (const auto& name : list_dir_or_empty(task_dir + "/" + kind)) {
       const std::string path = task_dir + "/" + kind + "/" + name;
       if (::truncate(path.c_str(), 0) != 0) return fail(sys_error(errno, "truncate", path));
     }
@@ -132,7 +132,7 @@ void TaskSecrets::remove(const std::string& task_id) const {
 }
 
 void TaskSecrets::remove_orphans(const std::map<std::string, std::string>& containers) const {
-  for (const auto& task_id : list_dir(dir_))
+  for (const auto& task_id : list_dir_or_empty(dir_))
     if (!containers.contains(task_id) && task_id != kProxyDirectory) remove(task_id);
 }
 

@@ -227,14 +227,19 @@ Result<> TreeRemover::run() {
 
 Result<> remove_tree(const std::string& path) { return TreeRemover(path).run(); }
 
-std::vector<std::string> list_dir(const std::string& path) {
+Result<std::vector<std::string>> list_dir(const std::string& path) {
   std::vector<std::string> out;
   std::error_code error;
   for (auto it = std::filesystem::directory_iterator(path, error);
        !error && it != std::filesystem::directory_iterator(); it.increment(error))
     out.push_back(it->path().filename());
+  if (error) return fail(sys_error(error.value(), "read directory", path));
   std::sort(out.begin(), out.end());
   return out;
+}
+
+std::vector<std::string> list_dir_or_empty(const std::string& path) {
+  return list_dir(path).value_or(std::vector<std::string>{});
 }
 
 bool exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }

@@ -63,7 +63,9 @@ Result<> restore_masked_mode(int fd, const std::string& path, int mode);
 // instead of entering it.
 Result<> remove_tree(const std::string& path);
 bool exists(const std::string& path);
-// Returns the sorted names in a directory, or nothing if it cannot be read.
-std::vector<std::string> list_dir(const std::string& path);
+// Returns the sorted names in a directory.
+Result<std::vector<std::string>> list_dir(const std::string& path);
+// Treats a directory that cannot be read as empty. Nothing may be deleted or overwritten because of that.
+std::vector<std::string> list_dir_or_empty(const std::string& path);
 
 }  // namespace panal

@@ -67,7 +67,7 @@ TEST_CASE("remove_tree handles files, symlinks, missing paths and errors") {
   REQUIRE(write_file(dir.path + "/file", "x").has_value());
   for (const char* name : {"/link", "/file", "/none", "/none/at/all"})
     CHECK(remove_tree(dir.path + name).has_value());
-  CHECK(list_dir(dir.path) == std::vector<std::string>{"kept"});
+  CHECK(list_dir_or_empty(dir.path) == std::vector<std::string>{"kept"});
   CHECK(exists(dir.path + "/kept/in"));
   CHECK(remove_tree("/proc/self/fdinfo").error().message.starts_with("remove /proc/self/fdinfo/"));
 }

@@ -233,7 +233,7 @@ Task<void> Build::close() {
 }
 
 Task<void> Builder::remove_stale_dirs() {
-  const auto entries = list_dir(deps_.dir);
+  const auto entries = list_dir_or_empty(deps_.dir);
   for (const auto& name : entries)
     // These three directories persist across builds. Every other entry is the workspace of one build.
     if (name != "cache" && name != "contexts" && name != "history")

@@ -120,7 +120,7 @@ Task<Result<>> RunMounts::acquire_caches(const std::vector<RunMount>& mounts) {
 Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
   const CacheDirectory& cache = caches_.at(cache_directory_key(mount));
   // Only an empty cache is initialized, with the mount's owner and mode and with the files of `from`, if set.
-  const bool is_empty = list_dir(cache.path).empty();
+  const bool is_empty = list_dir_or_empty(cache.path).empty();
   if (is_empty && mount.from.empty()) CO_TRYV(set_cache_owner(cache.path, mount));
   if (is_empty && !mount.from.empty()) CO_TRYV(co_await seed_cache(mount, cache.path));
 

@@ -52,7 +52,8 @@ Result<> copy_metadata(const std::string& from, const struct stat& info, const s
 // Applies the directory `from` of a layer to `to`, both in overlayfs format. Files are hard-linked, and no
 // symlink is followed. `base` is the same directory in the base image, or empty if nothing of it is visible.
 Result<> merge_layer_dir(const std::string& from, const std::string& to, const std::string& base) {
-  for (const auto& name : list_dir(from)) {
+  TRY(const auto names, list_dir(from));
+  for (const auto& name : names) {
     const std::string source = from + "/" + name;
     const std::string target = to + "/" + name;
     const std::string base_path = base.empty() ? "" : base + "/" + name;

@@ -9,7 +9,7 @@ namespace panal {
 Task<void> remove_build_dir(BuildDeps& deps, std::string dir) {
   // An entry may be a bind mount or a mounted image, so both kinds of unmount are tried. Most entries are
   // neither, so failures are ignored.
-  for (const auto& entry : list_dir(dir)) {
+  for (const auto& entry : list_dir_or_empty(dir)) {
     (void)deps.layers.unmount(dir + "/" + entry);
     (void)co_await deps.layers.unmount_rootfs(dir + "/" + entry);
   }

@@ -222,7 +222,7 @@ Result<ContextEntry> read_context(const Config& config, const std::string& name)
 std::vector<std::string> context_names(const Config& config) {
   std::vector<std::string> out;
   const std::string dir = config.dir() + "/contexts/meta/";
-  for (const auto& hash : list_dir(dir)) {
+  for (const auto& hash : list_dir_or_empty(dir)) {
     const auto text = read_file(dir + hash + "/meta.json");
     const auto meta = text ? parse_json(*text) : fail(text.error());
     if (meta) out.push_back(string_at(*meta, {"Name"}));

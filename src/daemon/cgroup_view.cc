@@ -29,7 +29,7 @@ bool cgroup_is_v2() { return is_cgroup2("/sys/fs/cgroup"); }
 // Returns true if a disk offers BFQ, the only I/O scheduler with per-device cgroup weights. Debian's kernels
 // load it on demand.
 static bool has_bfq() {
-  for (const auto& disk : list_dir("/sys/block"))
+  for (const auto& disk : list_dir_or_empty("/sys/block"))
     if (read_file("/sys/block/" + disk + "/queue/scheduler", 4096).value_or("").find("bfq") !=
         std::string::npos)
       return true;

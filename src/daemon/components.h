@@ -12,6 +12,7 @@
 #include "engine/networks/listening_ports.h"
 #include "engine/volumes/plugins.h"
 #include "engine/volumes/volumes.h"
+#include "io/shares.h"
 #include "sys/crun/crun_runtime.h"
 #include "sys/disk/directory_quota.h"
 #include "sys/disk/inotify.h"
@@ -35,9 +36,10 @@ struct VolumeStorage {
         watchdog(deadlines),
         snapshotter(loop, runtime.freezer_gate(), deadlines),
         pool(loop, snapshotter, options.data_root, ids),
+        shares(loop, files),
         plugins({loop, entropy, db, files, make_plugin_caller(loop)},
                 std::bind_front(wait_for_directory_entry, std::ref(loop))),
-        volumes(loop, entropy, db, events, layers, files, options.data_root + "/volumes", ids,
+        volumes(loop, entropy, db, events, layers, files, shares, options.data_root + "/volumes", ids,
                 set_directory_quota) {
     volumes.plugins = &plugins;
     runtime.fenced_cgroups = [this] { return deadlines.fenced_cgroups(boot_time()); };
@@ -55,6 +57,7 @@ struct VolumeStorage {
   ProcessLeaseWatchdog watchdog;
   Snapshotter snapshotter;
   LinuxVolumePool pool;
+  Shares shares;
   VolumePlugins plugins;
   Volumes volumes;
 };

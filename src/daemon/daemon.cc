@@ -14,6 +14,8 @@
 #include "daemon/config/reload.h"
 #include "daemon/recovery_services.h"
 #include "daemon/system_info.h"
+#include "engine/disk/disk_space.h"
+#include "io/shares.h"
 #include "sys/network/dns_servers.h"
 #include "sys/process/unpack_process.h"
 #include "sys/tls/openssl_web_crypto.h"
@@ -153,6 +155,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   log::info("stopping", {{"signal", signal}});
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
+  deps_.containers.volumes().shares().shorten_timeouts();
   access_.stop();
   monitoring_.stop();
   deps_.recovery.stop();
@@ -197,6 +200,8 @@ Task<void> Daemon::handle_signals() {
 // because the file may be rewritten, replaced, a link that is redirected, or a bind mount.
 Task<void> Daemon::watch_host_resolver() {
   for (HostResolver applied;; co_await deps_.loop.sleep(kHostResolverPollInterval)) {
+    // The disk shares this timer, so that an idle daemon does not wake more often.
+    if (const auto space = disk_space(deps_.options.data_root)) deps_.facts.set_full_disk(space->is_full());
     HostResolver current = host_resolver();
     // A host without servers is between two networks, or its file is being written.
     if (current == applied || current.direct.servers.empty()) continue;

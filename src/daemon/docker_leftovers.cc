@@ -25,7 +25,7 @@ std::string edited_docker_config_warning(const DaemonOptions& options) {
 static std::map<std::string, std::string> read_firewall_hooks(const std::string& unit) {
   const std::string directory = "/etc/systemd/system/" + unit + ".d/";
   std::map<std::string, std::string> hooks;
-  for (const std::string& name : list_dir(directory)) {
+  for (const std::string& name : list_dir_or_empty(directory)) {
     if (!name.ends_with(".conf")) continue;
     for (const std::string& line : split(read_file(directory + name, 1 << 20).value_or(""), '\n'))
       for (const char* program : {"iptables", "ip6tables", "nft ", "ufw", "firewall"})
@@ -39,7 +39,7 @@ static bool has_open_file(const std::string& pid, const std::string& file) {
   std::error_code error;  // The process may close a file at any time.
   const std::string directory = "/proc/" + pid + "/fd/";
   const auto real = std::filesystem::canonical(file, error);
-  return !error && std::ranges::any_of(list_dir(directory), [&](const std::string& name) {
+  return !error && std::ranges::any_of(list_dir_or_empty(directory), [&](const std::string& name) {
     return std::filesystem::read_symlink(directory + name, error) == real;
   });
 }
@@ -70,7 +70,7 @@ static void check_docker_mounts(const DaemonOptions& options, std::vector<Proble
   if (lost.empty()) return;
   std::string fix = "Restart the daemon.";
   for (const std::string& path : lost)
-    if (!list_dir(path).empty())
+    if (!list_dir_or_empty(path).empty())
       fix =
           "Move the files in " + path +
           " elsewhere, change what has created them, such as an entry in /etc/fstab, and restart the daemon.";
@@ -86,8 +86,8 @@ static void check_docker_mounts(const DaemonOptions& options, std::vector<Proble
 // created it again among Panal's.
 static void check_displaced_files(const DaemonOptions& options, std::vector<Problem>& problems) {
   const std::string aside = "/var/lib/docker/before-panal/volumes/";
-  for (const std::string& volume : list_dir(aside))
-    for (const std::string& name : list_dir(aside + volume)) {
+  for (const std::string& volume : list_dir_or_empty(aside))
+    for (const std::string& name : list_dir_or_empty(aside + volume)) {
       const std::string now = options.data_root + "/volumes/" + volume;
       if (name.starts_with("_data") || name == "opts.json" || !exists(now) ||
           (exists(now + "/_data") && !exists(now + "/" + name)))

@@ -68,7 +68,8 @@ std::string mount_conflict(const std::string& data_root) {
     const std::string target = kDockerRoot + directory;
     if (is_read_only_view(target, data_root + directory)) continue;
     // This is an administrator's own symlink or writable mount, or a directory whose files would be hidden.
-    if (is_symlink(target) || is_same_file(target, data_root + directory) || !list_dir(target).empty())
+    if (is_symlink(target) || is_same_file(target, data_root + directory) ||
+        !list_dir_or_empty(target).empty())
       return target + " is in use";
   }
   return "";

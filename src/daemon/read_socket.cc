@@ -28,7 +28,7 @@ Result<Fd> ReadSocket::create_socket() const {
   }
   if (!exists(path_)) TRYV(write_file(path_, ""));
   // The files of earlier daemons must stay, because nothing can be mounted on a deleted one.
-  const std::string socket = directory_ + "/socket-" + std::to_string(list_dir(directory_).size());
+  const std::string socket = directory_ + "/socket-" + std::to_string(list_dir_or_empty(directory_).size());
   TRY(Fd listener, listen_unix(socket, 0666, ""));
 
   // The mount inherits "read-only", so that one container cannot change the socket's mode for the others.

@@ -51,7 +51,7 @@ Result<> mount_secrets_tmpfs(const std::string& dir) {
   if (mount_with(MS_REMOUNT)) return {};
   // This is a plain directory in a tmpfs such as /run, which is often small and noexec. It remains in use if
   // the mount fails, or if the mount would hide files that an earlier release has stored there.
-  if (list_dir(dir).empty()) (void)mount_with(0);
+  if (list_dir_or_empty(dir).empty()) (void)mount_with(0);
   return {};
 }
 

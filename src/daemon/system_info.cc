@@ -176,7 +176,7 @@ static bool has_attribute(const std::string& supply, const std::string& name, st
 }
 
 bool has_battery() {
-  return std::ranges::any_of(list_dir(kPowerSupplies), [](const std::string& supply) {
+  return std::ranges::any_of(list_dir_or_empty(kPowerSupplies), [](const std::string& supply) {
     return has_attribute(supply, "type", "Battery") && !has_attribute(supply, "scope", "Device");
   });
 }

@@ -1,12 +1,13 @@
 // The host's file system as the container engine uses it: small files that need no sync, directories, device
 // nodes and /proc. sys/disk implements it with system calls, and tests use io/host_files_test.h.
 //
-// Every call blocks and may run on any thread. An error names the system call and the path. A missing file is
-// kNotFound, and a file that must not exist yet is kConflict.
+// Every call blocks and may run on any thread. Paths that users name go through io/shares.h. An error names
+// the system call and the path. A missing file is kNotFound, and a file that must not exist yet is kConflict.
 #pragma once
 #include <sys/stat.h>
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +29,13 @@ struct FileInfo {
   uint32_t permissions() const { return mode & 07777; }
 };
 
+struct MountedFileSystem {
+  std::string device = {};       // MAJOR:MINOR, which all mounts of one file system have in common
+  std::string mount_point = {};  // the first of those
+  std::string type = {}, source = {};
+};
+using MountedFileSystems = std::map<std::string, MountedFileSystem>;  // the top one at each mount point
+
 class HostFiles {
  public:
   static constexpr size_t kDefaultReadLimit = 16 << 20;
@@ -37,8 +45,8 @@ class HostFiles {
   virtual ~HostFiles() = default;
 
   virtual Result<FileInfo> stat(const std::string& path, Symlink symlink = Symlink::kFollow) = 0;
-  // Returns the sorted names in a directory, or nothing if it cannot be read.
-  virtual std::vector<std::string> list_dir(const std::string& path) = 0;
+  // Returns the sorted names in a directory.
+  virtual Result<std::vector<std::string>> list_dir(const std::string& path) = 0;
   // Reads no further than the first entry.
   virtual Result<bool> is_empty_dir(const std::string& path) = 0;
   virtual Result<std::string> read_file(const std::string& path, size_t limit_bytes = kDefaultReadLimit) = 0;
@@ -72,7 +80,15 @@ class HostFiles {
   virtual Result<std::vector<std::string>> mount_flags(const std::string& path) = 0;
   // Gives a mount shared propagation.
   virtual Result<> make_mount_shared(const std::string& mount_point) = 0;
+  // Touches none of the mounts. The result is never null.
+  virtual std::shared_ptr<const MountedFileSystems> mounts() = 0;
+  // Returns once the file system at `path` has responded, even with an error.
+  virtual void probe(const std::string& path) = 0;
 
+  // Treats a directory that cannot be read as empty. Nothing may be deleted or overwritten because of that.
+  std::vector<std::string> list_dir_or_empty(const std::string& path) {
+    return list_dir(path).value_or(std::vector<std::string>{});
+  }
   bool exists(const std::string& path) { return stat(path).has_value(); }
   bool is_directory(const std::string& path) { return stat(path).value_or(FileInfo{}).is_directory(); }
 };

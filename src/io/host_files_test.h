@@ -16,6 +16,8 @@ class MemoryFiles final : public HostFiles {
     std::string data;  // the content of a file, or the target of a symlink
   };
   std::map<std::string, Entry> entries{{"", {{S_IFDIR | 0755}}}};  // by path; "" is the root
+  MountedFileSystems mounted;
+  std::function<void(const std::string& path)> on_probe;
 
   enum class Change { kAllocates, kOther };
   // Called before each change, which fails if this does.
@@ -25,7 +27,8 @@ class MemoryFiles final : public HostFiles {
     TRY(const Entry* entry, find("stat", path));
     return entry->info;
   }
-  std::vector<std::string> list_dir(const std::string& path) override {
+  Result<std::vector<std::string>> list_dir(const std::string& path) override {
+    TRYV(find("read directory", path));
     std::vector<std::string> names;
     for (auto [it, end] = below(path); it != end; ++it)
       if (it->first.rfind('/') == path.size()) names.push_back(it->first.substr(path.size() + 1));
@@ -33,7 +36,7 @@ class MemoryFiles final : public HostFiles {
   }
   Result<bool> is_empty_dir(const std::string& path) override {
     TRYV(find("open", path));
-    return list_dir(path).empty();
+    return list_dir_or_empty(path).empty();
   }
   Result<std::string> read_file(const std::string& path, size_t = kDefaultReadLimit) override {
     TRY(const Entry* entry, find("open", path));
@@ -97,7 +100,7 @@ class MemoryFiles final : public HostFiles {
     return {};
   }
   Result<> remove_dir(const std::string& path) override {
-    if (!list_dir(path).empty()) return fail(sys_error(ENOTEMPTY, "rmdir", path));
+    if (!list_dir_or_empty(path).empty()) return fail(sys_error(ENOTEMPTY, "rmdir", path));
     return remove_file(path);
   }
   Result<> remove_tree(const std::string& path) override {
@@ -111,6 +114,12 @@ class MemoryFiles final : public HostFiles {
   }
   Result<> make_mount_shared(const std::string& path) override {
     return allow("mount", path, Change::kOther);
+  }
+  std::shared_ptr<const MountedFileSystems> mounts() override {
+    return std::make_shared<MountedFileSystems>(mounted);
+  }
+  void probe(const std::string& path) override {
+    if (on_probe) on_probe(path);
   }
 
  private:

@@ -3,11 +3,13 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "base/task.h"
+#include "base/time.h"
 #include "io/stream.h"
 
 namespace panal {
@@ -113,8 +115,9 @@ class LayerStore {
   // Mounts the device or share that a volume's options name. It has no timeout.
   virtual Task<Result<>> mount_device(std::string device, std::string type, std::string options,
                                       std::string target) = 0;
-  // The last unmount flushes the device, which may take a long time.
-  virtual Task<Result<>> unmount_device(std::string target) = 0;
+  // The last unmount flushes the device, which may take a long time. After `flush_timeout`, the mount is
+  // detached, and the flush continues in the background.
+  virtual Task<Result<>> unmount_device(std::string target, std::optional<Duration> flush_timeout) = 0;
   // Removes a bind mount.
   virtual Result<> unmount(const std::string& target) = 0;
   // Creates `target` and bind-mounts `path` there. The path is resolved inside `root`, so neither symlinks

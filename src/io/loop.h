@@ -17,7 +17,8 @@ using TimerId = uint64_t;
 enum class Lane {
   kQuick,    // Milliseconds: mounts, firewall rules, small files.
   kLong,     // Bound by the disk: large trees, whole filesystems.
-  kRemote,   // Bound by another host: name lookups, network filesystems.
+  kRemote,   // Bound by another host, with a timeout: name lookups, connections.
+  kShare,    // On paths that users name, where a call may never return. See io/shares.h.
   kRaftLog,  // Raft log writes, strictly in order.
 };
 

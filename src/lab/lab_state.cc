@@ -180,7 +180,7 @@ Result<> LabState::update_node(LabNode& node, const std::function<void(LabNode&)
 }
 
 Result<> LabState::check_is_lab_dir() const {
-  if (list_dir(dir_).empty() || exists(dir_ + "/" + kStateFile)) return {};
+  if (list_dir_or_empty(dir_).empty() || exists(dir_ + "/" + kStateFile)) return {};
   return fail(Code::kConflict, dir_ + " is not a lab directory (it has no " + kStateFile +
                                    ") and was left unchanged; choose another lab with --name");
 }
@@ -190,7 +190,7 @@ Result<> LabState::destroy() {
   TRYV(check_is_lab_dir());
   nodes_.clear();
   sites_ = built_in_sites();
-  for (const std::string& name : list_dir(dir_))
+  for (const std::string& name : list_dir_or_empty(dir_))
     if (name != kStateFile) TRYV(remove_tree(dir_ + "/" + name));
   return remove_tree(dir_);
 }

@@ -153,7 +153,7 @@ Result<> enter_namespace(const std::string& path, int type) {
 // Kills each process whose file in /proc/PID satisfies `matches`.
 void kill_matching_processes(const std::string& file,
                              const std::function<bool(const std::string&)>& matches) {
-  for (const std::string& name : list_dir("/proc")) {
+  for (const std::string& name : list_dir_or_empty("/proc")) {
     const auto pid = parse_int(name);
     if (!pid) continue;
     const auto text = read_file("/proc/" + name + "/" + file, 1 << 20);
@@ -171,7 +171,7 @@ bool is_same_file(const std::string& first, const std::string& second) {
 // A cgroup is busy until its last process has exited, so this retries for up to 2 seconds.
 void remove_container_cgroups(const std::vector<std::string>& ids) {
   // With cgroup v1, each subdirectory is a hierarchy. With cgroup v2, the directory itself is the only one.
-  std::vector<std::string> hierarchies = list_dir("/sys/fs/cgroup");
+  std::vector<std::string> hierarchies = list_dir_or_empty("/sys/fs/cgroup");
   hierarchies.emplace_back(".");
   bool is_busy = true;
   for (int attempt = 0; is_busy && attempt < 100; ++attempt) {
@@ -322,7 +322,7 @@ void LabMachines::kill_background_processes(const LabNode& node) {
 // Kills each process named `program` in the node's network namespace. The namespace identifies the process,
 // because each node may run it with the same arguments.
 void LabMachines::kill_by_name(const LabNode& node, const std::string& program) const {
-  for (const std::string& name : list_dir("/proc")) {
+  for (const std::string& name : list_dir_or_empty("/proc")) {
     const auto pid = parse_int(name);
     if (!pid || !is_same_file("/proc/" + name + "/ns/net", state_.netns_path(node.name))) continue;
     if (read_file("/proc/" + name + "/comm").value_or("") != program + "\n") continue;
@@ -333,7 +333,7 @@ void LabMachines::kill_by_name(const LabNode& node, const std::string& program) 
 // Kills the node's containers and removes their cgroups. conmon is killed first, so that it cannot record an
 // exit that a real power loss would not record.
 void LabMachines::kill_containers(const LabNode& node) {
-  const std::vector<std::string> ids = list_dir(state_.node_dir(node) + "/data/containers");
+  const std::vector<std::string> ids = list_dir_or_empty(state_.node_dir(node) + "/data/containers");
   const auto mentions_container = [&](const std::string& text) {
     return std::ranges::any_of(ids, [&](const std::string& id) { return text.contains(id); });
   };
@@ -365,7 +365,7 @@ Result<> LabMachines::destroy_all() {
     kill_background_processes(node);
     terminate_process(node.init_pid, node.init_start_time, SIGKILL);
   }
-  for (const std::string& name : list_dir(lab_netns_dir())) {
+  for (const std::string& name : list_dir_or_empty(lab_netns_dir())) {
     const std::string path = lab_netns_dir() + "/" + name;
     // A namespace that remains does not prevent the cleanup, and the next `up` or `down` tries again.
     if (state_.owns_netns(path)) (void)unpin_namespace(path);

@@ -180,7 +180,7 @@ HolderLease::~HolderLease() {
     return !name.starts_with('.') && !name.starts_with('_');
   };
   if (!start_lock || ::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 ||
-      std::ranges::any_of(list_dir(labs_dir()), is_lab))
+      std::ranges::any_of(list_dir_or_empty(labs_dir()), is_lab))
     return;
   const int holder = find_holder();
   terminate_process(holder, process_start_time(holder), SIGKILL);

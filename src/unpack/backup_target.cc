@@ -51,10 +51,10 @@ uint64_t size_or_zero(const std::string& path) {
 
 uint64_t largest_restic_index_bytes(const std::string& target_dir) {
   uint64_t largest = 0;
-  for (const std::string& repository : list_dir(target_dir)) {
+  for (const std::string& repository : list_dir_or_empty(target_dir)) {
     const std::string dir = fmt::format("{}/{}/index/", target_dir, repository);
     uint64_t size = 0;
-    for (const std::string& name : list_dir(dir)) size += size_or_zero(dir + name);
+    for (const std::string& name : list_dir_or_empty(dir)) size += size_or_zero(dir + name);
     largest = std::max(largest, size);
   }
   return largest;

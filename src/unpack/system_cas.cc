@@ -63,7 +63,7 @@ std::string read_system_cas() {
   std::unordered_set<std::string> known;
   for (const std::string_view body : pem_bodies(cas)) known.emplace(body);
   for (const auto& directory : ca_directories()) {
-    for (const auto& name : list_dir(directory)) {
+    for (const auto& name : list_dir_or_empty(directory)) {
       const std::string text = read_file(directory + "/" + name).value_or("");
       for (const std::string_view body : pem_bodies(text))
         if (known.emplace(body).second && is_complete_certificate(std::string(body)))

@@ -85,8 +85,8 @@ void receive_in_chroot(const std::vector<Message>& messages) {
   MUST(::stat("/outside/file", &file) == 0 && file.st_mode == (S_IFREG | 0600) && file.st_uid == 0 &&
        file.st_nlink == 1);
   MUST(::stat("/outside", &dir) == 0 && dir.st_mode == (S_IFDIR | 0700) && dir.st_uid == 0);
-  MUST(read_file("/outside/file").value_or("") == "untouched" && list_dir("/outside").size() == 1 &&
-       list_dir("/").size() == 3);
+  MUST(read_file("/outside/file").value_or("") == "untouched" && list_dir_or_empty("/outside").size() == 1 &&
+       list_dir_or_empty("/").size() == 3);
   for (const char* name : {"/data", "/staging", "/outside"}) MUST(remove_tree(name));
 }
 

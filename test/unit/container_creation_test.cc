@@ -59,7 +59,7 @@ TEST_CASE("container creator: a failed creation leaves no name, directory or ano
   host.storage_opt["size"] = "large";
   CHECK(f.create("web", host).error().message == "StorageOpt: invalid size: 'large'");
   CHECK(f.records.check_name_free("web"));
-  CHECK(f.machine.files.list_dir(engine_sim::kContainersDir).empty());
+  CHECK(f.machine.files.list_dir_or_empty(engine_sim::kContainersDir).empty());
   CHECK(f.volumes.all().size() == 1);
   CHECK(f.volumes.find("named"));
 }
@@ -154,9 +154,9 @@ TEST_CASE("conmon pool: only a container of the same kind takes over the spare, 
 
   pool.on_container_started({});
   f.advance(ConmonPool::kSpareDelay);
-  CHECK(f.machine.files.list_dir(engine_sim::kContainersDir).size() == 2);
+  CHECK(f.machine.files.list_dir_or_empty(engine_sim::kContainersDir).size() == 2);
   f.advance(ConmonPool::kSpareIdleTimeout);
-  CHECK(f.machine.files.list_dir(engine_sim::kContainersDir) == std::vector<std::string>{id});
+  CHECK(f.machine.files.list_dir_or_empty(engine_sim::kContainersDir) == std::vector<std::string>{id});
 }
 
 TEST_CASE("conmon pool: the conmons of created containers are limited in number and in time") {

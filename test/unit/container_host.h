@@ -5,6 +5,7 @@
 #include "engine/containers/container_host.h"
 #include "engine/containers/container_links.h"
 #include "engine/volumes/volumes.h"
+#include "io/shares.h"
 #include "sim/engine/kernel_network.h"
 #include "sim/engine/runtime.h"
 
@@ -21,10 +22,12 @@ struct SimulatedHost {
   engine_sim::SimKernelNetwork kernel{machine, io};
   const NamedRuntimes runtimes;
   const std::string default_runtime = "crun";
+  Shares shares{loop, machine.files};
   ContainerHost host{loop,
                      entropy,
                      runtime,
                      machine.files,
+                     shares,
                      layers,
                      {.containers_dir = engine_sim::kContainersDir,
                       .init_layers_dir = "/data/init-layers",
@@ -40,7 +43,8 @@ struct SimulatedHost {
   Networks networks{loop,   entropy,
                     kernel, db,
                     events, {.namespaces = "/run/netns", .host_resolver = [] { return HostResolver{}; }}};
-  Volumes volumes{loop, entropy, db, events, layers, machine.files, engine_sim::kVolumesDir, {}, nullptr};
+  Volumes volumes{loop, entropy, db, events, layers, machine.files, shares, engine_sim::kVolumesDir,
+                  {},   nullptr};
   Records records{loop, db};
   Signal<const Container&> changed;
   ContainerEvents container_events{loop, events, changed};

@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(TunnelTrio, "a hung wireguard-go is killed, which frees its po
   if (run(b.tunnel.implementation()).value() == TunnelImplementation::kKernel) return;
   const std::string environment = "PANAL_TUNNEL_SANDBOX=" + b.sandbox.path() + '\0';
   int stopped = 0;
-  for (const std::string& pid : list_dir("/proc"))
+  for (const std::string& pid : list_dir_or_empty("/proc"))
     if (read_file("/proc/" + pid + "/environ").value_or("").contains(environment))
       stopped += ::kill(std::stoi(pid), SIGSTOP) == 0 ? 1 : 0;
   CHECK(stopped == 1);

@@ -34,8 +34,8 @@ TEST_CASE("tree copy: a symlink that becomes a directory leads no write outside 
   REQUIRE(remove_tree(source + "/entry"));
   REQUIRE(make_dirs(source + "/entry/inner"));
   REQUIRE(copy.run());
-  CHECK(list_dir(outside).empty());
-  CHECK(list_dir(scratch.path() + "/target/entry") == std::vector<std::string>{"inner"});
+  CHECK(list_dir_or_empty(outside).empty());
+  CHECK(list_dir_or_empty(scratch.path() + "/target/entry") == std::vector<std::string>{"inner"});
 }
 
 TEST_CASE("tree copy: equal inode numbers on two file systems are different files") {

@@ -181,7 +181,7 @@ TEST_CASE_FIXTURE(BackupFixture,
     const std::string error = restore("bad");
     CHECK_MESSAGE((!error.empty() && error.contains(expected)), (command + ": " + error));
   }
-  CHECK(list_dir(scratch.path() + "/outside").empty());
+  CHECK(list_dir_or_empty(scratch.path() + "/outside").empty());
 }
 
 }  // namespace panal

@@ -233,7 +233,7 @@ TEST_CASE_FIXTURE(StreamFixture, "volume stream: a broken transfer resumes with 
   overwrite(source + "/file", 0, test::random_bytes(1, kSize));
   break_after_bytes = kSize * 3 / 4;
   CHECK(!transfer(snapshot()));
-  CHECK(list_dir(replica.data_dir).empty());
+  CHECK(list_dir_or_empty(replica.data_dir).empty());
   CHECK(label() == "");
 
   break_after_bytes.reset();

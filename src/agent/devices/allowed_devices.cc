@@ -121,7 +121,7 @@ class DeviceScan {
         // if the component has no wildcard and already exists as a subdirectory.
         const bool is_present = !has_wildcard && files_.is_directory(directory + "/" + component);
         if (!is_present || directory.starts_with("/dev")) watch_.add(path, Changes::kEntries);
-        for (const std::string& name : has_wildcard ? files_.list_dir(path) : std::vector{component})
+        for (const std::string& name : has_wildcard ? files_.list_dir_or_empty(path) : std::vector{component})
           if (glob_match(component, name) && files_.exists(directory + "/" + name))
             matches.push_back(directory + "/" + name);
       }

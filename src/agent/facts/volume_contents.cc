@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/shares.h"
+
 namespace panal {
 
 static constexpr Duration kMinEmptyVolumeInterval = 1s, kMaxEmptyVolumeInterval = 10min;
+// A person may have moved the data to a share. The node's other facts wait for the reading.
+static constexpr Duration kVolumeReadTimeout = 2s;
 
 // The data of a volume with a device is not on this node, or not in Panal's care.
 static bool is_named_node_volume(const Volume& volume) {
@@ -26,8 +30,9 @@ Task<void> VolumeContents::check(std::set<std::string> mounted) {
     const auto volume = volumes_.all().find(name);
     bool has_data = volume != volumes_.all().end() && is_named_node_volume(volume->second);
     if (has_data) {
-      const auto work = [this, dir = volume->second.mountpoint] { return files_.is_empty_dir(dir); };
-      const Result<bool> is_empty = co_await blocking(loop_, work);
+      const auto read = [](HostFiles& files, const std::string& dir) { return files.is_empty_dir(dir); };
+      const Result<bool> is_empty =
+          co_await volumes_.shares().access(UserPath(volume->second.mountpoint), read, kVolumeReadTimeout);
       has_data = !is_empty.value_or(false);
       if (!has_data && mounted.contains(name)) mounted_empty_.insert(name);
     }

@@ -7,8 +7,7 @@ namespace panal {
 
 class VolumeContents {
  public:
-  VolumeContents(Loop& loop, const Volumes& volumes, HostFiles& files)
-      : loop_(loop), volumes_(volumes), files_(files) {}
+  VolumeContents(Loop& loop, const Volumes& volumes) : loop_(loop), volumes_(volumes) {}
 
   // The volume need not exist.
   void mark(const std::string& name) { marked_.insert(name); }
@@ -25,7 +24,6 @@ class VolumeContents {
  private:
   Loop& loop_;
   const Volumes& volumes_;
-  HostFiles& files_;
   std::set<std::string> marked_, with_data_, mounted_empty_;
   MonoTime last_marked_ = {}, next_check_ = MonoTime::max();
 };

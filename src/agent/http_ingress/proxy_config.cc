@@ -28,7 +28,7 @@ void ProxyConfig::reset() {
   is_reload_requested_ = false;
   map_changes_.reset();
   loaded_certificates_.clear();
-  for (const std::string& name : files.list_dir(dir))
+  for (const std::string& name : files.list_dir_or_empty(dir))
     if (name.ends_with(".pem")) loaded_certificates_[name] = files.read_file(dir + name).value_or("");
 
   desired_.reset();
@@ -132,7 +132,7 @@ Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, 
   for (const auto& [name, text] : contents) TRYV(proxy_.write_file(dir + "/" + name, text));
 
   const std::string path = proxy_.config_dir() + "/" + dir + "/";
-  for (const std::string& name : proxy_.files().list_dir(path))
+  for (const std::string& name : proxy_.files().list_dir_or_empty(path))
     if (!contents.contains(name) && name != kLoadedFile) TRYV(proxy_.files().remove_tree(path + name));
   return {};
 }

@@ -42,7 +42,7 @@ Task<Result<std::vector<std::string>>> VolumeBackups::list_names(std::string dir
   while (!own->is_done) {
     if (loop.now() >= deadline) co_return fail(Code::kTimeout, "the directory " + dir + " does not respond");
     std::erase_if(listings_, [](const auto& entry) { return entry.second->is_done; });
-    if (listings_.try_emplace(dir, own).second) loop.offload(read, finish, Lane::kRemote);
+    if (listings_.try_emplace(dir, own).second) loop.offload(read, finish, Lane::kShare);
     const auto running = listings_.at(dir);
     (void)co_await running->done.wait(loop, deadline - loop.now());
   }
@@ -79,14 +79,16 @@ Task<Result<Source>> VolumeBackups::open(CopyPtr copy, std::string file) {
   if (dir.empty()) co_return fail(Code::kConflict, "volume " + copy->volume.name + " has no option backup");
   if (file.contains('/') || file.contains('\0'))
     co_return fail(Code::kInvalid, "name a file in the backup directory " + dir + ", without a path");
+  if (const auto names = co_await list_names(dir); !names && names.error().code == Code::kTimeout)
+    co_return fail(names.error());
   const auto open_file = [&] { return context_.files.open_to_read(dir + "/" + file); };
-  CO_TRY(const auto reader, co_await blocking(context_.loop, open_file, Lane::kRemote));
+  CO_TRY(const auto reader, co_await blocking(context_.loop, open_file, Lane::kShare));
   const auto read_chunk = [reader, offset = std::make_shared<uint64_t>(0)] {
     auto chunk = reader->read(*offset, kBackupReadBytes);
     if (chunk) *offset += chunk->size();
     return chunk;
   };
-  co_return Source([this, read_chunk] { return blocking(context_.loop, read_chunk, Lane::kRemote); });
+  co_return Source([this, read_chunk] { return blocking(context_.loop, read_chunk, Lane::kShare); });
 }
 
 // Reports to the user of a new volume the backups of an earlier one, as after a disaster.
@@ -229,7 +231,7 @@ Task<Result<>> VolumeBackups::write(const Archive& archive) {
     // The archive is better than none, but must not push an intact one out.
     const std::string aside = archive.dir + "/" + copy->volume.name + "-damaged-" + copy->id() + ".tar.zst";
     const auto move_aside = [&] { return context_.files.rename(path, aside); };
-    CO_TRYV(co_await blocking(context_.loop, move_aside, Lane::kRemote));
+    CO_TRYV(co_await blocking(context_.loop, move_aside, Lane::kShare));
     co_return intact;
   }
   context_.host.emit_event(copy->volume.name, "backup", {{"file", path}});
@@ -245,7 +247,7 @@ Task<Result<>> VolumeBackups::expire(CopyPtr copy, RetentionRule rule, std::stri
   context_.copies.notify(*copy);
   for (const std::string& expired : expired_backups(files, copy->volume, copy->version(), rule)) {
     const auto remove = [&] { return context_.files.remove(dir + "/" + expired); };
-    if (expired != current.name) CO_TRYV(co_await blocking(context_.loop, remove, Lane::kRemote));
+    if (expired != current.name) CO_TRYV(co_await blocking(context_.loop, remove, Lane::kShare));
   }
   co_return Result<>{};
 }

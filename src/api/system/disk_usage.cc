@@ -9,6 +9,7 @@
 #include "base/json_path.h"
 #include "builder/buildkit/server.h"
 #include "engine/disk/disk_usage.h"
+#include "io/shares.h"
 
 namespace panal {
 
@@ -113,7 +114,9 @@ static Task<Json> volume_usages(ApiDeps& deps, const ApiUser* user) {
       snapshot.push_back(volume);
   JsonArray out;
   for (const auto& volume : snapshot) {
-    const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
+    int64_t size = -1;  // unknown
+    if (co_await deps.volumes.shares().reach({UserPath::tree(volume.mountpoint)}))
+      size = co_await deps.layers.disk_usage(volume.mountpoint);
     // The volume may have been removed while it was measured.
     if (!deps.volumes.all().contains(volume.name)) continue;
     out.push_back(JsonObject{

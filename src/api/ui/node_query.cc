@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "engine/disk/disk_space.h"
+#include "io/shares.h"
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
 #include "swarm/transport.h"
@@ -140,7 +141,9 @@ static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) 
     const Volume volume = found->second;
     out.volumes.push_back(describe_volume(deps, volume));
     // The data of a plugin or a device may be on a server that does not respond.
-    if (query.volume_size && !deps.volumes.is_plugin(volume.driver) && !volume.options.contains("device"))
+    const bool is_on_node = !deps.volumes.is_plugin(volume.driver) && !volume.options.contains("device");
+    if (query.volume_size && is_on_node &&
+        co_await deps.volumes.shares().reach({UserPath::tree(volume.mountpoint)}))
       out.volumes.back().size_bytes = co_await deps.layers.disk_usage(volume.mountpoint);
   }
   if (query.host) {

@@ -6,6 +6,7 @@
 #include "api/cluster/common.h"
 #include "base/json_path.h"
 #include "base/path.h"
+#include "io/shares.h"
 #include "io/user_certificates.h"
 #include "model/bind_grant.h"
 #include "swarm/spec/feature_gates.h"
@@ -92,30 +93,32 @@ static Task<Result<>> confine_existing_binds(ApiDeps& deps) {
 
 // Covers the paths that this daemon's settings have moved, those that symbolic links lead to, and the home
 // directories of accounts with SSH keys.
-static bool gives_control_of_this_node(ApiDeps& deps, const BindGrant& grant) {
-  HostFiles& files = deps.containers.host_files();
-  const std::string directory = files.real_path(grant.path).value_or(grant.path);
+static Task<Result<bool>> gives_control_of_this_node(ApiDeps& deps, const BindGrant& grant) {
   std::vector<std::string> own_paths = deps.containers.read_api().full_sockets;
   own_paths.push_back(deps.system_info.data_root);
-  const auto overlaps = [&](const std::string& path) {
-    return is_within(path, directory) || is_within(directory, path);
+  const auto examine = [grant, own_paths](HostFiles& files, const std::string& ssh_dir) -> Result<bool> {
+    const std::string directory = files.real_path(grant.path).value_or(grant.path);
+    const auto overlaps = [&](const std::string& path) {
+      return is_within(path, directory) || is_within(directory, path);
+    };
+    return grant.access > grantable_access(directory) || std::ranges::any_of(own_paths, overlaps) ||
+           files.exists(ssh_dir);
   };
-  return grant.access > grantable_access(directory) || std::ranges::any_of(own_paths, overlaps) ||
-         files.exists(directory + "/.ssh");
+  return deps.volumes.shares().access(UserPath(grant.path + "/.ssh"), examine);
 }
 
-static Result<> check_new_binds(ApiDeps& deps, const ApiUser& user,
-                                const std::set<std::string>& stored_binds) {
+static Task<Result<>> check_new_binds(ApiDeps& deps, ApiUser user, std::set<std::string> stored_binds) {
   for (const std::string& text : user.grants.binds) {
     if (stored_binds.contains(text)) continue;
     const BindGrant grant = BindGrant::parse(text);
-    if (gives_control_of_this_node(deps, grant))
-      return fail(Code::kInvalid,
-                  "invalid --bind \"" + text + "\": it would give the user control of the host");
+    CO_TRY(const bool gives_control, co_await gives_control_of_this_node(deps, grant));
+    if (gives_control)
+      co_return fail(Code::kInvalid,
+                     "invalid --bind \"" + text + "\": it would give the user control of the host");
     if (const ManagerPtr manager = deps.swarm.manager(); manager && grant.access == PathAccess::kRead)
-      TRYV(check_managers_support(manager->store(), "read-only grants", kRelease12));
+      CO_TRYV(check_managers_support(manager->store(), "read-only grants", kRelease12));
   }
-  return {};
+  co_return Result<>{};
 }
 
 // Adds where the context connects to, and why that does not work if it does not.
@@ -135,7 +138,7 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
   ApiUser user{decoded.name,         decoded.role, decoded.grants,      "",
                deps.loop.wall_now(), {},           decoded.server_names};
   CO_TRYV(access::normalize_user(user));
-  CO_TRYV(check_new_binds(deps, user, /*stored_binds=*/{}));
+  CO_TRYV(co_await check_new_binds(deps, user, /*stored_binds=*/{}));
   JsonObject response;
   CO_TRYV(co_await deps.users->edit(user.name, [&](UserDocument& document) -> Result<> {
     if (document.users.contains(user.name))
@@ -152,13 +155,20 @@ static Task<Result<>> handle_create_user(ApiDeps& deps, Call& call) {
 // The request has the role and all grants, which replace the current ones.
 static Task<Result<>> handle_update_user(ApiDeps& deps, Call& call) {
   CO_TRY(const auto decoded, co_await read_body_as<ApiUser>(call));
-  CO_TRYV(co_await deps.users->edit(call.arg(), [&](UserDocument& document) -> Result<> {
+  const auto replace_rights = [&](UserDocument& document) -> Result<> {
     TRY(ApiUser * user, find_user(document, call.arg()));
     user->role = decoded.role;
     const UserGrants stored = std::exchange(user->grants, decoded.grants);
-    TRYV(access::normalize_user(*user, stored.binds));
-    return check_new_binds(deps, *user, stored.binds);
-  }));
+    return access::normalize_user(*user, stored.binds);
+  };
+  // An edit cannot wait for a share, so the new paths are checked on a copy.
+  CO_TRYV(co_await deps.users->catch_up());
+  UserDocument draft = deps.users->current();
+  CO_TRY(const ApiUser* user, find_user(draft, call.arg()));
+  const std::set<std::string> stored_binds = user->grants.binds;
+  CO_TRYV(replace_rights(draft));
+  CO_TRYV(co_await check_new_binds(deps, *user, stored_binds));
+  CO_TRYV(co_await deps.users->edit(call.arg(), replace_rights));
   co_return co_await confine_existing_binds(deps);
 }
 

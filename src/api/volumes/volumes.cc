@@ -9,6 +9,7 @@
 #include "api/volumes/view.h"
 #include "base/text.h"
 #include "engine/volumes/plugins.h"
+#include "io/shares.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -178,6 +179,7 @@ static Task<Result<>> prune_volumes(ApiDeps& deps, Call& call) {
   JsonArray deleted;
   int64_t reclaimed = 0;
   for (const auto& volume : candidates) {
+    if (!co_await deps.volumes.shares().reach({UserPath::tree(volume.mountpoint)})) continue;
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
     if (!deps.containers.records().containers_using_volume(volume.name).empty())
       continue;  // A container has started to use it.

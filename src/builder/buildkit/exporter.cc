@@ -56,7 +56,8 @@ static Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_ind
 // Lists depth first with sorted names, which is the order that the client requires.
 static Result<> list_recursively(const std::string& root, const std::string& dir,
                                  std::vector<buildkit::Stat>& out) {
-  for (const auto& name : list_dir(root + "/" + dir)) {
+  TRY(const auto names, list_dir(root + "/" + dir));
+  for (const auto& name : names) {
     const std::string path = dir.empty() ? name : dir + "/" + name, full_path = root + "/" + path;
     struct stat info{};
     if (::lstat(full_path.c_str(), &info) != 0) return fail(sys_error(errno, "lstat", full_path));

@@ -25,7 +25,7 @@ std::string BuildHistory::record_path(const std::string& ref) const {
 // The first call loads the stored records, and skips those that cannot be read.
 const std::map<std::string, buildkit::BuildRecord>& BuildHistory::records() {
   if (std::exchange(loaded_, true)) return records_;
-  for (const auto& name : list_dir(dir_)) {
+  for (const auto& name : list_dir_or_empty(dir_)) {
     // A name with a dot is a progress file or an unfinished write.
     if (name.contains('.')) continue;
     buildkit::BuildRecord record;

@@ -89,7 +89,7 @@ std::string ContextCache::identity(const Copy& copy) {
 static std::vector<std::string> excess_context_names(const std::string& dir) {
   // The negated mtime of each list sorts the newest first.
   std::vector<std::pair<int64_t, std::string>> by_age;
-  for (const auto& name : list_dir(dir)) {
+  for (const auto& name : list_dir_or_empty(dir)) {
     struct stat info{};
     if (!name.ends_with(".list") || ::stat((dir + "/" + name).c_str(), &info) != 0) continue;
     by_age.emplace_back(-info.st_mtim.tv_sec, name.substr(0, name.size() - 5));
@@ -124,7 +124,7 @@ Task<void> ContextCache::release(Copy copy, std::optional<EncodedFileList> entri
 
 std::vector<CacheDirectory> ContextCache::list_copies() const {
   std::vector<CacheDirectory> out;
-  for (const auto& name : list_dir(dir_))
+  for (const auto& name : list_dir_or_empty(dir_))
     if (!name.contains(".list")) out.push_back({name, dir_ + "/" + name, in_use_.contains(name)});
   return out;
 }

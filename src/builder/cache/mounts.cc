@@ -36,7 +36,7 @@ void CacheMounts::release(const std::string& name) {
 
 std::vector<CacheDirectory> CacheMounts::list() const {
   std::vector<CacheDirectory> out;
-  for (const auto& name : list_dir(dir_))
+  for (const auto& name : list_dir_or_empty(dir_))
     out.push_back({name, dir_ + "/" + name, user_counts_.contains(name) && user_counts_.at(name) > 0});
   return out;
 }

@@ -64,7 +64,7 @@ Result<Json> read_meta(const client::Config& config, const std::string& name) {
 // text.
 Result<> copy_tls_files(const client::Config& config, const std::string& from, const std::string& to) {
   const std::string source = tls_dir(config, from), target = tls_dir(config, to);
-  for (const std::string& file : list_dir(source)) {
+  for (const std::string& file : list_dir_or_empty(source)) {
     TRY(const std::string pem, read_file(source + "/" + file));
     TRYV(make_dirs(target));
     TRYV(write_file_atomic(target + "/" + file, pem));
@@ -249,7 +249,7 @@ Result<Json> describe_context(Session& session, const std::string& name) {
   }
   TRY(const Json meta, read_meta(session.config, name));
   JsonObject out = meta.as_object();
-  const std::vector<std::string> files = list_dir(tls_dir(session.config, name));
+  const std::vector<std::string> files = list_dir_or_empty(tls_dir(session.config, name));
   out["TLSMaterial"] = files.empty() ? JsonObject{} : JsonObject{{"docker", to_json_array(files)}};
   out["Storage"] = storage(client::context_dir(session.config, "meta", name),
                            client::context_dir(session.config, "tls", name));

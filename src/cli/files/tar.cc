@@ -64,7 +64,9 @@ class TarWriter {
     if (excluded && !(is_dir && options_.should_descend && options_.should_descend(relative_path))) return {};
     if (!name.empty() && !excluded) TRYV(write_entry(path, name, info));
     if (!is_dir) return {};
-    for (const auto& child : list_dir(path))
+    // An excluded directory may well be unreadable.
+    TRY(const auto children, excluded ? list_dir_or_empty(path) : list_dir(path));
+    for (const auto& child : children)
       TRYV(add(path + "/" + child, name.empty() ? child : name + "/" + child,
                relative_path.empty() ? child : relative_path + "/" + child));
     return {};
@@ -142,6 +144,10 @@ Result<std::string> make_tar(const std::vector<TarFile>& files) {
     const EntryPtr entry(archive_entry_new(), archive_entry_free);
     archive_entry_set_pathname(entry.get(), file.name.c_str());
     archive_entry_set_filetype(entry.get(), file.is_directory ? AE_IFDIR : AE_IFREG);
+    if (!file.link_target.empty()) {
+      archive_entry_set_filetype(entry.get(), AE_IFLNK);
+      archive_entry_set_symlink(entry.get(), file.link_target.c_str());
+    }
     archive_entry_set_perm(entry.get(), file.mode);
     archive_entry_set_uid(entry.get(), file.uid);
     archive_entry_set_gid(entry.get(), file.gid);

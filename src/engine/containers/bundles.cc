@@ -8,6 +8,7 @@
 #include "engine/containers/container_streams.h"
 #include "engine/containers/host_devices.h"
 #include "engine/containers/host_mounts.h"
+#include "engine/containers/user_paths.h"
 #include "engine/containers/validation.h"
 
 namespace panal {
@@ -33,7 +34,10 @@ static RuntimeCreateOptions make_create_options(const Container& c, OciInputs in
 // of those requests, and the device numbers for the block I/O limits.
 static Task<Result<>> add_devices(const ContainerHost& host, const Container& c, OciInputs& inputs) {
   HostFiles& files = host.files;
-  CO_TRY(inputs.devices, gather_devices(files, c.host));
+  const auto gather = [config = c.host](HostFiles& own) { return gather_devices(own, config); };
+  if (c.host.privileged || !c.host.devices.empty()) {
+    CO_TRY(inputs.devices, co_await host.shares.access_all(device_paths(c.host), gather));
+  }
   if (!c.host.device_requests.empty()) {
     const DeviceDrivers& drivers = host.settings.device_drivers;
     const auto read_specs = [&] { return read_cdi_devices(files, drivers.cdi_dirs); };
@@ -51,7 +55,27 @@ static Task<Result<>> add_devices(const ContainerHost& host, const Container& c,
     std::erase_if(inputs.devices, [&](const DeviceNode& other) { return other.path == node.path; });
     inputs.devices.push_back(std::move(node));
   }
-  CO_TRY(inputs.block_devices, block_device_numbers(files, c.host.blkio));
+  CO_TRY(inputs.block_devices, co_await find_block_devices(host.shares, c.host.blkio));
+  co_return Result<>{};
+}
+
+// Adds what depends on the files at the sources of the mounts.
+static Task<Result<>> add_mounts(const ContainerHost& host, const Container& c, OciInputs& inputs) {
+  if (c.mounts.empty()) co_return Result<>{};
+  // In a user namespace, crun omits the submounts of a bind mount, so each becomes a mount of its own.
+  const bool lists_submounts = host.uses_user_namespace(c);
+  UserPaths paths = mount_paths(c);
+  for (const MountPoint& mount : c.mounts)
+    if (lists_submounts && mount.type == "bind" && mount.recursive)
+      paths.insert(UserPath::tree(mount.source));
+
+  const auto prepare = [&host, c, inputs, lists_submounts](HostFiles& files) -> Result<OciInputs> {
+    OciInputs prepared = inputs;
+    TRYV(prepare_mount_points(host, c, prepared));
+    if (lists_submounts) prepared.submounts = find_submounts(files, c, host.settings.mapped_roots_dir);
+    return prepared;
+  };
+  CO_TRY(inputs, co_await host.shares.access_all(std::move(paths), prepare));
   co_return Result<>{};
 }
 
@@ -108,6 +132,8 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   };
   CO_TRYV(co_await deps_.logs.check_driver(draft, is_published));
   co_await deps_.logs.rename_legacy_files(live);
+  // A start that waits for a share holds no process, mount, address or port yet.
+  CO_TRYV(co_await host_.shares.reach(mount_paths(draft)));
 
   // conmon and the runtime load in parallel with the steps below.
   CO_TRY(const ConmonKind kind, deps_.conmon_pool.kind_of(draft));
@@ -130,8 +156,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
   CO_TRYV(co_await add_devices(host_, draft, inputs));
   inputs.extra_env = deps_.links.environment(draft);
-  const auto prepare = [&] { return prepare_mount_points(host_, draft, inputs); };
-  if (!draft.mounts.empty()) CO_TRYV(co_await blocking(host_.loop, prepare, Lane::kRemote));
+  CO_TRYV(co_await add_mounts(host_, draft, inputs));
   CO_TRYV(co_await add_security(host_, draft, inputs));
   CO_TRYV(set_up_namespaces(host_, deps_.records, draft, inputs));
 
@@ -264,7 +289,8 @@ Task<lifecycle::Input> Bundles::recover(LivePtr live) {
   co_return lifecycle::Exited{.exit_code = exit_code,
                               .oom_killed = runtime.was_oom_killed(bundle),
                               .trigger = Trigger::kDaemonStart,
-                              .lost_in_reboot = rebooted && !has_exited};
+                              .lost_in_reboot = rebooted && !has_exited,
+                              .has_no_status = !runtime.recorded_exit(c.id)};
 }
 
 // Resumes the networking, exit watch, volume accounting and log processing of a container that is still

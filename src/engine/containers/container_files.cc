@@ -2,6 +2,7 @@
 
 #include "engine/containers/init_layer.h"
 #include "engine/containers/transitions.h"
+#include "engine/containers/user_paths.h"
 
 namespace panal {
 
@@ -28,6 +29,7 @@ Task<Result<RootfsView>> ContainerFiles::open_rootfs(LivePtr live) {
 // Like open_rootfs(), but the view includes the container's mounts and its generated files in /etc. A tmpfs
 // is left out, because it has no source on the host.
 Task<Result<RootfsView>> ContainerFiles::open_with_mounts(LivePtr live) {
+  CO_TRYV(co_await host_.shares.reach(mount_paths(live->record)));
   CO_TRY(RootfsView view, co_await open_rootfs(live));
   const Container& c = live->record;
   view.read_only = c.host.readonly_rootfs;

@@ -10,6 +10,8 @@
 
 namespace panal {
 
+class Shares;
+
 // The layout is part of the data root's format.
 class ContainerPaths {
  public:
@@ -42,7 +44,8 @@ struct ContainerHost {
   Loop& loop;
   Entropy& entropy;
   Runtime& runtime;
-  HostFiles& files;
+  HostFiles& files;  // only for the daemon's own paths
+  Shares& shares;    // for those that users name
   LayerStore& layers;
   ContainerSettings settings;
   ContainerPaths paths{settings};

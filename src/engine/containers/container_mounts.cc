@@ -6,6 +6,7 @@
 #include "engine/containers/container_namespaces.h"
 #include "engine/containers/host_mounts.h"
 #include "engine/containers/init_layer.h"
+#include "io/shares.h"
 
 namespace panal {
 
@@ -48,22 +49,26 @@ Task<Result<>> ContainerMounts::mount_rootfs(LivePtr live, LayerStore::Durabilit
 // Binds the subpath of a volume or image mount at a host path of its own, which the runtime then uses as the
 // source. A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the
 // host, but a link to "/" would give the container the whole source instead of the subpath.
-static Result<> bind_subpath(const ContainerHost& host, const Container& c, const MountPoint& mount) {
-  const std::string name = mount.type + " " + mount.name;
-  TRY(const bool escapes, host.files.escapes_root(mount.source, mount.subpath));
-  if (escapes)
-    return fail(Code::kInvalid,
-                name + ": subpath " + mount.subpath + ": path concatenation escapes the base directory");
-  auto bound = host.layers.bind_in_root(mount.source, mount.subpath, host.paths.mount_source(c, mount));
-  if (!bound) return fail(wrap(name + ": cannot access path " + mount.subpath, bound.error()));
-  return {};
+static Task<Result<>> bind_subpath(const ContainerHost& host, const Container& c, const MountPoint& mount) {
+  const auto bind = [&layers = host.layers, mount, target = host.paths.mount_source(c, mount)](
+                        HostFiles& files, const std::string&) -> Result<> {
+    const std::string name = mount.type + " " + mount.name;
+    TRY(const bool escapes, files.escapes_root(mount.source, mount.subpath));
+    if (escapes)
+      return fail(Code::kInvalid,
+                  name + ": subpath " + mount.subpath + ": path concatenation escapes the base directory");
+    auto bound = layers.bind_in_root(mount.source, mount.subpath, target);
+    if (!bound) return fail(wrap(name + ": cannot access path " + mount.subpath, bound.error()));
+    return {};
+  };
+  return host.shares.access(UserPath(mount.source + "/" + mount.subpath), bind);
 }
 
 Task<Result<>> ContainerMounts::set_up(LivePtr live) {
   const Container& c = live->record;
   for (const auto& mount : c.mounts) {
     CO_TRYV(co_await mount_source(c, mount));
-    if (!mount.subpath.empty()) CO_TRYV(bind_subpath(host_, c, mount));
+    if (!mount.subpath.empty()) CO_TRYV(co_await bind_subpath(host_, c, mount));
   }
   co_return co_await populate_volumes(live);
 }
@@ -73,9 +78,12 @@ Task<Result<>> ContainerMounts::mount_source(const Container& c, const MountPoin
   if (mount.type == "image") co_return co_await mount_image(c, mount);
   if (mount.type == "volume") co_return co_await mount_volume(c, mount);
   if (mount.type != "bind") co_return Result<>{};
-  // The source may be on an unresponsive network file system, so this runs on the thread pool.
-  const auto work = [&] { return prepare_bind_source(host_.files, c.host, mount, host_.paths.data_root()); };
-  co_return co_await blocking(host_.loop, work, Lane::kRemote);
+  const auto prepare = [config = c.host, mount, data_root = host_.paths.data_root()](HostFiles& files,
+                                                                                     const std::string&) {
+    return prepare_bind_source(files, config, mount, data_root);
+  };
+  const UserPath mounted(mount.subpath.empty() ? mount.source : mount.source + "/" + mount.subpath);
+  co_return co_await host_.shares.access(mounted, prepare);
 }
 
 Task<Result<>> ContainerMounts::mount_image(const Container& c, const MountPoint& mount) {
@@ -111,9 +119,11 @@ Task<Result<>> ContainerMounts::populate_volumes(LivePtr live) {
   // `copy_up` marks a volume that receives the image's files at its mount point. That happens only once.
   if (std::ranges::none_of(c.mounts, &MountPoint::copy_up)) co_return Result<>{};
   for (const auto& mount : c.mounts)
-    if (mount.copy_up)
-      CO_TRYV(co_await host_.layers.copy_up(host_.paths.merged(c), mount.destination,
-                                            host_.paths.mount_source(c, mount)));
+    if (mount.copy_up) {
+      const std::string target = host_.paths.mount_source(c, mount);
+      CO_TRYV(co_await host_.shares.reach({UserPath(target)}));
+      CO_TRYV(co_await host_.layers.copy_up(host_.paths.merged(c), mount.destination, target));
+    }
   co_return deps_.records.update(live, [](Container& record) {
     for (auto& mount : record.mounts) mount.copy_up = false;
   });

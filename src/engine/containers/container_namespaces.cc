@@ -1,6 +1,5 @@
 #include "engine/containers/container_namespaces.h"
 
-#include "engine/containers/host_mounts.h"
 #include "io/kernel_network.h"
 
 namespace panal {
@@ -75,8 +74,6 @@ Result<std::string> joined_user_namespace(const Records& records, const Containe
 // file system that the mapped users can reach.
 static Result<> set_up_user_namespace(const ContainerHost& host, const Records& records, const Container& c,
                                       OciInputs& inputs) {
-  // In a user namespace, crun omits the submounts of a bind mount, so each becomes a mount of its own.
-  inputs.submounts = find_submounts(host.files, c, host.settings.mapped_roots_dir);
   if (inputs.ipc_ns == "host") {  // only the host's root could mount its message queues
     inputs.mount_mqueue = false;
     if (host.files.exists("/dev/mqueue"))

@@ -59,8 +59,9 @@ Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const Upda
   CO_TRYV(check_can_update(*live, request.restart_policy));
   CO_TRY(HostConfig host, apply_update(c.host, request, host_.settings.machine));
   warnings = discard_unsupported_limits(host, host_.settings.machine, cgroup_v2);
-  CO_TRY(const DeviceNumbers devices, block_device_numbers(host_.files, host.blkio));
-  const DeviceNumbers old_devices = block_device_numbers(host_.files, c.host.blkio).value_or(DeviceNumbers{});
+  CO_TRY(const DeviceNumbers devices, co_await find_block_devices(host_.shares, host.blkio));
+  const DeviceNumbers old_devices =
+      (co_await find_block_devices(host_.shares, c.host.blkio)).value_or(DeviceNumbers{});
 
   // The OCI format cannot express the removal of a limit, so those are listed separately.
   Runtime::Update update{.id = c.id, .bundle = host_.paths.dir(c), .cgroup = cgroup_of(c)};

@@ -5,7 +5,8 @@
 namespace panal {
 
 Containers::Containers(Deps deps, ContainerSettings settings)
-    : host_{deps.loop, deps.entropy, deps.runtime, deps.files, deps.layers, std::move(settings)},
+    : host_{deps.loop,   deps.entropy,       deps.runtime, deps.files, deps.volumes.shares(),
+            deps.layers, std::move(settings)},
       images_(deps.images),
       records_(deps.loop, deps.db),
       events_(deps.loop, deps.events, changed),

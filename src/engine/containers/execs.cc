@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "engine/containers/transitions.h"
+#include "engine/containers/user_paths.h"
 
 namespace panal {
 
@@ -27,13 +28,22 @@ static std::string command_line(const ExecConfig& config) {
 
 // Resolves a user against the account files of a running container. They are read through /proc, because the
 // host's mount may belong to another run.
-static Result<ResolvedUser> resolve_user_in(const ContainerHost& host, const Container& c,
-                                            const std::string& user) {
-  return host.resolve_user_in_root("/proc/" + std::to_string(c.state.pid) + "/root", user, c.host.group_add);
+static Task<Result<ResolvedUser>> resolve_user_in(const ContainerHost& host, const Container& c,
+                                                  std::string user) {
+  const auto resolve = [&host, root = "/proc/" + std::to_string(c.state.pid) + "/root", user,
+                        groups = c.host.group_add](HostFiles&) {
+    return host.resolve_user_in_root(root, user, groups);
+  };
+  UserPaths mounted = account_file_paths(c);
+  if (mounted.empty()) co_return resolve(host.files);
+  co_return co_await host.shares.access_all(std::move(mounted), resolve);
 }
 
 Task<Result<ExecPtr>> Execs::create(LivePtr live, ExecConfig config, Attach attach) {
   co_await wait_for_transition(host_.loop, live);
+  if (!config.user.empty() && !config.cmd.empty() && check_can_exec(live->record))
+    if (const auto user = co_await resolve_user_in(host_, live->record, config.user); !user)
+      co_return fail(Code::kInvalid, user.error().message);
   co_return add(live, std::move(config), attach);
 }
 
@@ -41,10 +51,7 @@ Result<ExecPtr> Execs::add(const LivePtr& live, ExecConfig config, Attach attach
   const Container& c = live->record;
   if (config.cmd.empty()) return fail(Code::kInvalid, "No exec command specified");
   TRYV(check_can_exec(c));
-  if (config.user.empty())
-    config.user = c.config.user;
-  else if (const auto user = resolve_user_in(host_, c, config.user); !user)
-    return fail(Code::kInvalid, user.error().message);
+  if (config.user.empty()) config.user = c.config.user;
   TRYV(make_room(*live));
 
   // A start usually follows, and this lets the runtime speed up its move into the cgroup in the meantime.
@@ -106,7 +113,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Execs::start(ExecPtr exec, bool detac
 // Starts the exec's process through conmon, and watches for its exit in the background.
 Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr exec, bool detach) {
   const Container& c = live->record;
-  CO_TRY(const ResolvedUser user, resolve_user_in(host_, c, exec->config.user));
+  CO_TRY(const ResolvedUser user, co_await resolve_user_in(host_, c, exec->config.user));
   const RuntimeExecOptions conmon_options{.container_id = c.id,
                                           .exec_id = exec->id,
                                           .container_bundle = host_.paths.dir(c),
@@ -273,7 +280,7 @@ void Execs::forget_all(const LiveContainer& live) {
 
 void Execs::remove_orphans() {
   // A directory is named by a prefix of the exec's ID.
-  for (const auto& prefix : host_.files.list_dir(host_.settings.execs_dir)) {
+  for (const auto& prefix : host_.files.list_dir_or_empty(host_.settings.execs_dir)) {
     const auto it = by_id_.lower_bound(prefix);
     const bool in_use = it != by_id_.end() && it->first.starts_with(prefix);
     if (!in_use && !deps_.conmon_pool.has_spare_exec(prefix)) remove_dir(prefix);

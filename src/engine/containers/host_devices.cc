@@ -24,7 +24,7 @@ static void add_if_device(const std::string& path, const FileInfo& info, std::ve
 // Walks `dir` depth-first. Symlinks are skipped, because their targets are found under their own paths.
 static void collect_devices(HostFiles& files, const std::string& dir, int depth,
                             const std::set<std::string>& excluded, std::vector<DeviceNode>& out) {
-  for (const auto& name : files.list_dir(dir)) {
+  for (const auto& name : files.list_dir_or_empty(dir)) {
     if (excluded.contains(name) || out.size() >= kMaxDevices) continue;
     const std::string path = dir + "/" + name;
     const auto info = files.stat(path, HostFiles::Symlink::kNoFollow);
@@ -108,26 +108,26 @@ Result<DeviceNode> resolve_cdi_node(HostFiles& files, const CdiNode& requested, 
   return node;
 }
 
-Result<DeviceNumbers> block_device_numbers(HostFiles& files, const BlkioLimits& limits) {
-  DeviceNumbers numbers;
-  const auto add = [&](const auto& list) -> Result<> {
-    for (const auto& limit : list) {
-      TRY(const FileInfo info, files.stat(limit.path));
-      numbers[limit.path] = {info.device_major, info.device_minor};
-    }
-    return {};
-  };
-  TRYV(add(limits.weights));
+Task<Result<DeviceNumbers>> find_block_devices(Shares& shares, BlkioLimits limits) {
+  std::vector<std::string> paths;
+  for (const auto& weight : limits.weights) paths.push_back(weight.path);
   for (const auto* list : {&limits.read_bps, &limits.write_bps, &limits.read_iops, &limits.write_iops})
-    TRYV(add(*list));
-  return numbers;
+    for (const auto& limit : *list) paths.push_back(limit.path);
+
+  DeviceNumbers numbers;
+  const auto stat = [](HostFiles& files, const std::string& path) { return files.stat(path); };
+  for (const std::string& path : paths) {
+    CO_TRY(const FileInfo info, co_await shares.access(UserPath(path), stat));
+    numbers[path] = {info.device_major, info.device_minor};
+  }
+  co_return numbers;
 }
 
 CdiDevices read_cdi_devices(HostFiles& files, const std::vector<std::string>& dirs) {
   CdiDevices devices;
   for (size_t i = 0; i < dirs.size(); ++i) {
     size_t count = 0;
-    for (const auto& name : files.list_dir(dirs[i])) {
+    for (const auto& name : files.list_dir_or_empty(dirs[i])) {
       const std::string path = dirs[i] + "/" + name;
       if ((!name.ends_with(".json") && !name.ends_with(".yaml")) || files.is_directory(path)) continue;
       if (++count > kMaxCdiFiles) {

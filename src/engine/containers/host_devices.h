@@ -4,7 +4,7 @@
 
 #include "container/devices/cdi.h"
 #include "container/devices/devices.h"
-#include "io/host_files.h"
+#include "io/shares.h"
 #include "model/container.h"
 
 namespace panal {
@@ -19,6 +19,6 @@ Result<DeviceNode> resolve_cdi_node(HostFiles& files, const CdiNode& requested, 
 // Reads all CDI specs in `dirs`. They are not cached, because vendors' tools add and remove them at any time.
 CdiDevices read_cdi_devices(HostFiles& files, const std::vector<std::string>& dirs);
 // Returns the major and minor numbers of the devices in `limits`.
-Result<DeviceNumbers> block_device_numbers(HostFiles& files, const BlkioLimits& limits);
+Task<Result<DeviceNumbers>> find_block_devices(Shares& shares, BlkioLimits limits);
 
 }  // namespace panal

@@ -9,7 +9,7 @@ namespace panal {
 
 std::vector<std::string> host_masked_paths(HostFiles& files, const std::string& cpu_dir) {
   std::set<int64_t> cpus;
-  for (const auto& name : files.list_dir(cpu_dir))
+  for (const auto& name : files.list_dir_or_empty(cpu_dir))
     if (const auto number = name.starts_with("cpu") ? parse_int(name.substr(3)) : std::nullopt)
       cpus.insert(*number);
 

@@ -1,5 +1,5 @@
-// Checks and prepares the host's side of a container's mounts. These functions may block on an unresponsive
-// network file system.
+// Checks and prepares the host's side of a container's mounts. These functions may block on a share, so they
+// run through io/shares.h.
 #pragma once
 #include "engine/containers/container_host.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "io/shares.h"
 
 namespace panal {
 
@@ -34,7 +35,7 @@ Task<Result<>> MountResolver::resolve(Container& c) {
     return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
   });
   CO_TRYV(co_await add_mounts(c, std::move(requests)));
-  co_return mount_read_api(read_api, host_.files, c);
+  co_return co_await mount_read_api(read_api, host_.shares, c);
 }
 
 Task<Result<>> MountResolver::resolve_imported(Container& c) {
@@ -45,7 +46,7 @@ Task<Result<>> MountResolver::resolve_imported(Container& c) {
     if (const auto found = std::ranges::find(original, point.destination, &MountPoint::destination);
         found != original.end() && point.type != "tmpfs")
       point.mode = found->mode;
-  co_return mount_read_api(read_api, host_.files, c);
+  co_return co_await mount_read_api(read_api, host_.shares, c);
 }
 
 Task<Result<>> MountResolver::add_mounts(Container& c, std::vector<MountRequest> requests) {
@@ -61,7 +62,7 @@ Task<Result<>> MountResolver::add_mounts(Container& c, std::vector<MountRequest>
       co_return fail(Code::kInvalid, "Duplicate mount point: " + point.destination);
     // The agent confines a bind mount with a subpath, which the API does not have for this type.
     if (mount.type == "bind" && c.managed_by_swarm) point.subpath = mount.subpath;
-    if (mount.type == "bind") CO_TRYV(resolve_bind(request, point));
+    if (mount.type == "bind") CO_TRYV(co_await resolve_bind(request, point));
     if (mount.type == "volume") CO_TRYV(co_await resolve_volume(c, request, point));
     if (mount.type == "image") CO_TRYV(resolve_image(c, mount, point));
     if (mount.type == "tmpfs") resolve_tmpfs(mount, point);
@@ -97,26 +98,32 @@ Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& r
   return {};
 }
 
-Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& point) const {
+Task<Result<>> MountResolver::resolve_bind(const MountRequest& request, MountPoint& point) const {
   const Mount mount =
       bypass_volumes_view(request.mount, host_.settings.volumes_view, host_.paths.data_root());
   const bool has_recursive_read_only = host_.settings.machine.recursive_read_only;
-  TRY(point.propagation, bind_propagation(mount, host_.paths.data_root()));
+  CO_TRY(point.propagation, bind_propagation(mount, host_.paths.data_root()));
   // -v creates a missing source directory, while --mount does so only on request.
-  if (!request.is_imported && !host_.files.exists(mount.source)) {
-    if (request.from_mount_api && !mount.create_mountpoint)
-      return fail(invalid_mount_error(mount, "bind source path does not exist: " + mount.source));
-    TRYV(host_.files.make_dirs(mount.source, 0755));
-  }
+  const bool must_exist = request.from_mount_api && !mount.create_mountpoint;
+  const auto ensure_source = [mount, must_exist](HostFiles& files, const std::string& source) -> Result<> {
+    if (files.exists(source)) return {};
+    if (must_exist) return fail(invalid_mount_error(mount, "bind source path does not exist: " + source));
+    return files.make_dirs(source, 0755);
+  };
+  if (!request.is_imported) CO_TRYV(co_await host_.shares.access(UserPath(mount.source), ensure_source));
   if (mount.ro_force_recursive && !has_recursive_read_only)
-    return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
+    co_return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
   point.source = mount.source;
   point.recursive = !mount.non_recursive;
+  if (!mount.read_only || mount.ro_non_recursive || !has_recursive_read_only) co_return Result<>{};
+
   // crun 1.8 supports recursive read-only mounts only for directories.
-  point.ro_recursive =
-      mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
-      host_.files.is_directory(point.subpath.empty() ? mount.source : mount.source + "/" + point.subpath);
-  return {};
+  const auto is_directory = [](HostFiles& files, const std::string& path) -> Result<bool> {
+    return files.is_directory(path);
+  };
+  const UserPath mounted(point.subpath.empty() ? mount.source : mount.source + "/" + point.subpath);
+  CO_TRY(point.ro_recursive, co_await host_.shares.access(mounted, is_directory));
+  co_return Result<>{};
 }
 
 Task<Result<>> MountResolver::resolve_volume(const Container& c, const MountRequest& request,

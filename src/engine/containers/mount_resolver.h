@@ -31,7 +31,7 @@ class MountResolver {
  private:
   Task<Result<>> add_mounts(Container& c, std::vector<MountRequest> requests);
   Result<> inherit(Container& c, const std::vector<MountRequest>& requests) const;
-  Result<> resolve_bind(const MountRequest& request, MountPoint& point) const;
+  Task<Result<>> resolve_bind(const MountRequest& request, MountPoint& point) const;
   Task<Result<>> resolve_volume(const Container& c, const MountRequest& request, MountPoint& point);
   Result<> resolve_image(const Container& c, const Mount& mount, MountPoint& point) const;
 

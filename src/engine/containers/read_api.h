@@ -2,10 +2,13 @@
 #pragma once
 #include <functional>
 
+#include "base/task.h"
 #include "io/host_files.h"
 #include "model/container.h"
 
 namespace panal {
+
+class Shares;
 
 struct ReadApi {
   std::function<Result<std::string>()> open_socket;  // returns the path to mount
@@ -14,6 +17,6 @@ struct ReadApi {
 
 // Replaces the mounts of a socket with full access, and adds /var/run/docker.sock. Fails if the container
 // mounts a directory that has such a socket.
-Result<> mount_read_api(const ReadApi& api, HostFiles& files, Container& container);
+Task<Result<>> mount_read_api(const ReadApi& api, Shares& shares, Container& container);
 
 }  // namespace panal

@@ -99,10 +99,10 @@ Task<void> ContainerRemover::remove_files_in_background(std::string id) {
 Task<void> ContainerRemover::remove_orphans() {
   co_await remove_orphaned_volumes();
   deps_.execs.remove_orphans();
-  for (const auto& id : host_.files.list_dir(host_.settings.mapped_roots_dir))
+  for (const auto& id : host_.files.list_dir_or_empty(host_.settings.mapped_roots_dir))
     if (const LivePtr live = deps_.records.get(id); !live || !lifecycle::holds_resources(live->state()))
       remove_mapped_root(host_, id);
-  for (const auto& id : host_.files.list_dir(host_.settings.containers_dir)) {
+  for (const auto& id : host_.files.list_dir_or_empty(host_.settings.containers_dir)) {
     const bool in_use =
         deps_.records.get(id) || deleting_.contains(id) || deps_.conmon_pool.has_idle_conmon(id);
     // Only a name with the length of a container ID can be a container's directory.

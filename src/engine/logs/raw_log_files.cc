@@ -50,7 +50,7 @@ bool has_legacy_log(const std::string& dir) {
 }
 
 void remove_files_named(const std::string& dir, const std::string& prefix) {
-  for (const auto& name : list_dir(dir))
+  for (const auto& name : list_dir_or_empty(dir))
     if (name.starts_with(prefix)) ::unlink((dir + "/" + name).c_str());
 }
 
@@ -79,7 +79,7 @@ Result<> rename_legacy_log(const std::string& dir) {
   if (has_legacy_log(dir)) {
     // Files under the current name can only be left over from an interrupted attempt.
     remove_files_named(dir, kName);
-    for (const auto& name : list_dir(dir))
+    for (const auto& name : list_dir_or_empty(dir))
       if (name.starts_with(kLegacyName)) TRYV(link_under_current_name(dir, name));
     const std::string legacy = dir + "/" + kLegacyName;
     if (::unlink(legacy.c_str()) != 0) return fail(sys_error(errno, "unlink", legacy));
@@ -91,7 +91,7 @@ Result<> rename_legacy_log(const std::string& dir) {
 std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
   std::map<uint64_t, LogSegment> out;
   const std::string dir = path.substr(0, path.rfind('/')), prefix = file_name(path) + ".";
-  for (const auto& name : list_dir(dir)) {
+  for (const auto& name : list_dir_or_empty(dir)) {
     if (!name.starts_with(prefix)) continue;
     std::string suffix = name.substr(prefix.size());
     const bool compressed = suffix.ends_with(".gz");

@@ -67,7 +67,7 @@ std::vector<std::string> plugin_directories() {
 std::set<std::string> list_plugin_names(HostFiles& files) {
   std::set<std::string> names;
   for (const auto& location : kPluginLocations)
-    for (std::string name : files.list_dir(location.dir)) {
+    for (std::string name : files.list_dir_or_empty(location.dir)) {
       if (name.ends_with(location.extension)) name.resize(name.size() - location.extension.size());
       if (!name.empty() && !find_plugin_file(files, location, name).empty()) names.insert(std::move(name));
     }

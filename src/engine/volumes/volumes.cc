@@ -4,6 +4,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "engine/volumes/plugins.h"
+#include "io/shares.h"
 #include "model/volume_json.h"
 
 namespace panal {
@@ -11,6 +12,8 @@ namespace panal {
 // A removal renames the directory before it deletes the record, so that a volume of the same name never finds
 // old data after a crash. The prefix is followed by NAME:N, since the name can be reused meanwhile.
 static constexpr const char* kRemovalPrefix = ".removed-";
+// The kernel keeps writing to a share after its unmount, so nothing is lost by not waiting.
+static constexpr Duration kShareFlushTimeout = 2s;
 
 static std::string volume_option(const Volume& volume, const char* key) {
   const auto it = volume.options.find(key);
@@ -18,6 +21,16 @@ static std::string volume_option(const Volume& volume, const char* key) {
 }
 static bool is_local(const Volume& volume) { return volume.driver == "local"; }
 static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
+
+// Returns the server that the mount of the volume contacts, or an empty string.
+static std::string server_of(const Volume& volume) {
+  if (!is_share_type(volume_option(volume, "type"))) return "";
+  for (const std::string& option : split(volume_option(volume, "o"), ','))
+    if (option.starts_with("addr=")) return option.substr(5);
+  // The device is "//SERVER/SHARE" or "SERVER:/PATH".
+  const std::string device = volume_option(volume, "device");
+  return device.substr(0, device.starts_with("//") ? device.find('/', 2) : device.rfind(":/"));
+}
 
 static std::unexpected<Error> being_copied(const std::string& name) {
   return fail(Code::kConflict, "volume " + name + " is being copied: try again later");
@@ -61,7 +74,7 @@ bool Volumes::holds_restored_data(const std::string& name) const {
   const std::string path = dir_ + "/" + name + "/_data";
   const auto info = files_.stat(path);
   if (!info || !info->is_directory()) return false;
-  return (info->uid != 0 && info->uid != ids_.root_uid()) || !files_.list_dir(path).empty();
+  return (info->uid != 0 && info->uid != ids_.root_uid()) || !files_.is_empty_dir(path).value_or(false);
 }
 
 void Volumes::adopt_directory(const std::string& name) {
@@ -106,14 +119,15 @@ Result<> Volumes::load() {
                  {{"volume", name}, {"error", row.error().message}});
   }
   std::set<std::string> being_removed;
-  for (const auto& name : files_.list_dir(dir_)) {
+  for (const auto& name : files_.list_dir_or_empty(dir_)) {
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
     if (!recorded.contains(name) && is_valid_name(name) && holds_restored_data(name)) adopt_directory(name);
   }
   // Missing directories are created again, because a power loss may have kept a record but not its directory.
   // A volume whose removal was interrupted is left to remove_orphans().
   for (const auto& [name, volume] : volumes_)
-    if (is_local(volume) && !being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
+    if (is_local(volume) && !being_removed.contains(name) &&
+        files_.list_dir_or_empty(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
         log::error("failed to create the volume's directory",
                    {{"volume", name}, {"error", created.error().message}});
@@ -124,7 +138,7 @@ Result<> Volumes::load() {
 Task<void> Volumes::remove_orphans() {
   std::vector<std::string> being_removed, half_removed;
   // This loop completes before the first suspension, after which volumes can be created.
-  for (const auto& name : files_.list_dir(dir_)) {
+  for (const auto& name : files_.list_dir_or_empty(dir_)) {
     if (!name.starts_with(kRemovalPrefix)) {
       if (!volumes_.contains(name)) remove_empty_directory(name);
       continue;
@@ -292,23 +306,47 @@ Task<Result<std::string>> Volumes::mount(std::string name, std::string container
     if (!path) co_return fail(wrap("error while mounting volume '" + name + "'", path.error()));
     co_return path;
   }
-  if (locked_.contains(name)) co_return being_copied(name);
-  if (!files_.exists(found->mountpoint)) {
-    log::warn("recreating the missing directory of a volume", {{"volume", name}});
-    CO_TRYV(create_directory(*found));
-  }
-  if (!needs_mount(*found)) co_return found->mountpoint;
   const Volume volume = *found;
-  auto lock = co_await mounting_.lock(loop_);
-  if (mounted_.contains(name)) co_return volume.mountpoint;
-  auto result = co_await layers_.mount_device(volume_option(volume, "device"), volume_option(volume, "type"),
-                                              volume_option(volume, "o"), volume.mountpoint);
-  if (result) {
-    mounted_.insert(name);
-    co_return volume.mountpoint;
+  const auto find_directory = [](HostFiles& files, const std::string& path) -> Result<bool> {
+    const auto info = files.stat(path);
+    return info || info.error().code != Code::kNotFound;  // A broken share is not a missing directory.
+  };
+  CO_TRY(const bool has_directory, co_await shares_.access(UserPath(volume.mountpoint), find_directory));
+  CO_TRYV(find(name));
+  if (locked_.contains(name)) co_return being_copied(name);
+  if (!has_directory) {
+    log::warn("recreating the missing directory of a volume", {{"volume", name}});
+    CO_TRYV(create_directory(volume));
   }
+  if (!needs_mount(volume)) co_return volume.mountpoint;
+
+  const std::string server = server_of(volume), device = volume_option(volume, "device");
+  Result<> mounted;
+  if (server.empty() && device.starts_with('/')) mounted = co_await shares_.reach({UserPath(device)});
+  if (mounted)
+    mounted =
+        co_await (server.empty() ? mount_device(volume) : shares_.mount_from(server, mount_device(volume)));
+  if (mounted) co_return volume.mountpoint;
   co_return fail(wrap("error while mounting volume '" + volume.mountpoint + "': failed to mount local volume",
-                      result.error()));
+                      mounted.error()));
+}
+
+Task<Result<>> Volumes::mount_device(Volume volume) {
+  const auto mutex = mount_mutex(volume.name);
+  const auto lock = co_await mutex->lock(loop_);
+  if (mounted_.contains(volume.name)) co_return Result<>{};
+  CO_TRYV(co_await layers_.mount_device(volume_option(volume, "device"), volume_option(volume, "type"),
+                                        volume_option(volume, "o"), volume.mountpoint));
+  mounted_.insert(volume.name);
+  co_return Result<>{};
+}
+
+std::shared_ptr<AsyncMutex> Volumes::mount_mutex(const std::string& name) {
+  std::erase_if(mount_mutexes_, [](const auto& entry) { return entry.second.expired(); });
+  auto mutex = mount_mutexes_[name].lock();
+  if (!mutex) mutex = std::make_shared<AsyncMutex>();
+  mount_mutexes_[name] = mutex;
+  return mutex;
 }
 
 Task<Result<>> Volumes::release(std::string name, std::string container_id) {
@@ -329,9 +367,11 @@ Task<Result<>> Volumes::unmount(std::string name) {
   }
   if (!needs_mount(*volume)) co_return Result<>{};
   const std::string mountpoint = volume->mountpoint;
-  auto lock = co_await mounting_.lock(loop_);
+  const auto flush_timeout = server_of(*volume).empty() ? std::nullopt : std::optional(kShareFlushTimeout);
+  const auto mutex = mount_mutex(name);
+  const auto lock = co_await mutex->lock(loop_);
   mounted_.erase(name);
-  co_return co_await layers_.unmount_device(mountpoint);
+  co_return co_await layers_.unmount_device(mountpoint, flush_timeout);
 }
 
 Result<> Volumes::forget(const std::string& name) {

@@ -19,18 +19,20 @@
 
 namespace panal {
 
+class Shares;
 class VolumePlugins;
 
 class Volumes {
  public:
   Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers, HostFiles& files,
-          std::string dir, IdMap ids, SetDirectoryQuota set_quota)
+          Shares& shares, std::string dir, IdMap ids, SetDirectoryQuota set_quota)
       : loop_(loop),
         entropy_(entropy),
         db_(db),
         events_(events),
         layers_(layers),
         files_(files),
+        shares_(shares),
         dir_(std::move(dir)),
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
@@ -47,6 +49,8 @@ class Volumes {
   // Removes what an interrupted creation or removal left behind. Call it after load().
   Task<void> remove_orphans();
 
+  // Any volume's data may be on a share.
+  Shares& shares() const { return shares_; }
   const std::map<std::string, Volume>& all() const { return volumes_; }
   Result<const Volume*> find(const std::string& name) const;
   // Adds a record for an unknown name if a plugin has such a volume, which another node may have created.
@@ -98,6 +102,8 @@ class Volumes {
   Task<Result<Volume>> create_with_driver(Volume volume);
   Task<Result<std::string>> mount_with_driver(Volume volume, std::string container_id);
   Task<Result<>> remove_with_driver(Volume volume, bool force);
+  Task<Result<>> mount_device(Volume volume);
+  std::shared_ptr<AsyncMutex> mount_mutex(const std::string& name);
   bool holds_restored_data(const std::string& name) const;
   void adopt_directory(const std::string& name);
   Result<> create_directory(const Volume& volume) const;
@@ -109,13 +115,15 @@ class Volumes {
   Events& events_;
   LayerStore& layers_;
   HostFiles& files_;
+  Shares& shares_;
   std::string dir_;
   IdMap ids_;  // the mapped root owns new volumes
   SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
   std::map<std::string, std::shared_ptr<VolumeDriver>> drivers_;  // the built-in ones
   std::set<std::string> mounted_, locked_;
-  AsyncMutex mounting_;
+  // For each volume that is being mounted or unmounted.
+  std::map<std::string, std::weak_ptr<AsyncMutex>> mount_mutexes_;
 };
 
 }  // namespace panal

@@ -121,7 +121,7 @@ Task<Result<>> BackupNodes::on_call(RpcStream& stream) {
 Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Cancel cancel) {
   Loop& loop = engine_.restic.loop;
   if (request.operation == "list") {
-    CO_TRY(NodeInventory inventory, co_await take_inventory(engine_, request));
+    CO_TRY(NodeInventory inventory, co_await take_inventory(engine_, request, unread_items_));
     co_return co_await send_reply({.inventory = std::move(inventory)});
   }
   if (request.operation == "upload")
@@ -137,6 +137,16 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
   co_return co_await send_reply(std::move(reply));
 }
 
+// Fails unless the item still has the data that its inventory has described.
+static Task<Result<>> confirm_origin(const BackupEngine& engine, const BackupItem& item) {
+  const auto found = co_await find_data(engine, item);
+  if (!found && found.error().is(kUnresponsiveShare)) co_return fail(found.error());
+  if (!found || compare_origins(item, found->origin, item.is_file) != DataLoss::kNone)
+    co_return fail(Code::kConflict, "it was replaced or unmounted during the backup");
+  co_return co_await engine.restic.shares.access(UserPath(found->path.real_path),
+                                                 &check_no_unfinished_restore);
+}
+
 Task<Result<>> BackupNodes::upload(NodeRequest request, SendReply send_reply, Cancel cancel) {
   const auto lock = co_await upload_mutex_.lock(engine_.restic.loop);
   CO_TRY(const Ledger ledger, read_ledger(engine_.db));
@@ -147,14 +157,12 @@ Task<Result<>> BackupNodes::upload(NodeRequest request, SendReply send_reply, Ca
   // Hours may have passed since the inventory.
   const SendReply confirm_and_send = [&](NodeReply reply) -> Task<Result<>> {
     const BackupItem& item = request.transfers.at(reply.index).item;
-    if (reply.error.empty() && item.is_per_node() && item.origin != DataOrigin{}) {
-      const auto found = co_await find_data(engine_, item);
-      if (!found || compare_origins(item, found->origin, item.is_file) != DataLoss::kNone)
-        reply.error = "it was replaced or unmounted during the backup";
-      else if (const auto whole = check_no_unfinished_restore(engine_.restic.files, found->path.real_path);
-               !whole)
-        reply.error = whole.error().message;
-    }
+    const auto unread = unread_items_.find(item.name);
+    if (reply.error.empty() && item.is_per_node() && unread != unread_items_.end())
+      reply.error = unread->second.message;
+    if (reply.error.empty() && item.is_per_node() && item.origin != DataOrigin{})
+      if (const auto confirmed = co_await confirm_origin(engine_, item); !confirmed)
+        reply.error = confirmed.error().message;
     co_return co_await send_reply(std::move(reply));
   };
   Uploader uploader(engine_, request, confirm_and_send, std::move(cancel), std::move(real_paths));

@@ -3,6 +3,7 @@
 #pragma once
 #include "node/swarm_node.h"
 #include "recovery/node/engine.h"
+#include "recovery/node/inventory.h"
 #include "recovery/node/messages.h"
 
 namespace panal {
@@ -27,6 +28,7 @@ class BackupNodes {
   const BackupEngine& engine_;
   SwarmNode& swarm_;
   AsyncMutex upload_mutex_, download_mutex_;
+  UnreadItems unread_items_;  // at their latest inventory
   Subscription discard_subscription_;
 };
 

@@ -81,7 +81,7 @@ Task<Result<BackupCopy>> DirectoryUpload::add_clone(std::string dir, BackupCopy 
   // A failure only makes the next backup read everything. The previous manifest stays in case this backup is
   // interrupted.
   (void)host_.files.rename(manifest_path(kNextManifest), manifest_path(copy.snapshot));
-  for (const std::string& name : host_.files.list_dir(repository_.manifest_dir()))
+  for (const std::string& name : host_.files.list_dir_or_empty(repository_.manifest_dir()))
     if (name != copy.snapshot && name != previous.snapshot)
       (void)host_.files.remove_file(manifest_path(name));
   co_return copy;

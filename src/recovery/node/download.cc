@@ -55,7 +55,10 @@ static Task<Result<std::string>> replace_local_data(const BackupEngine& engine, 
   }
 
   std::string saved_as;
-  if (!files.list_dir(volume.mountpoint).empty()) {
+  const auto read = [](HostFiles& own, const std::string& dir) { return own.is_empty_dir(dir); };
+  const auto is_empty = co_await engine.restic.shares.access(UserPath(volume.mountpoint), read);
+  if (!is_empty && is_empty.error().code != Code::kNotFound) co_return fail(is_empty.error());
+  if (!is_empty.value_or(true)) {
     CO_TRY(saved_as, co_await set_data_aside(engine, volume));
   }
   CO_TRYV(files.rename(staged, volume.mountpoint));
@@ -137,14 +140,18 @@ static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engi
   co_return reply;
 }
 
-static Task<bool> has_original_data(const BackupEngine& engine, BackupItem item,
-                                    std::vector<std::string> nested_paths) {
+static Task<Result<bool>> has_original_data(const BackupEngine& engine, BackupItem item,
+                                            std::vector<std::string> nested_paths) {
   const auto found = co_await find_data(engine, item);
+  if (!found && found.error().is(kUnresponsiveShare)) co_return fail(found.error());
   if (!found || item.loss == DataLoss::kEmptied || !item.was_copied_from(found->origin)) co_return false;
-  HostFiles& files = engine.restic.files;
+  if (found->path.is_regular) co_return true;
   const std::string& path = found->path.real_path;
-  co_return found->path.is_regular ||
-      (check_no_unfinished_restore(files, path) && has_other_files(files, path, nested_paths));
+  const auto examine = [path, nested_paths](HostFiles& files) -> Result<bool> {
+    if (!check_no_unfinished_restore(files, path)) return false;
+    return has_other_files(files, path, nested_paths);
+  };
+  co_return co_await engine.restic.shares.access_all({UserPath::tree(path)}, examine);
 }
 
 Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request,
@@ -158,10 +165,11 @@ Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeReq
     CO_TRYV(co_await create_volume_with_options(engine, item));
   if (item.is_definition) co_return reply;
 
-  if (request.keeps_original && is_image)
+  if (request.keeps_original && is_image) {
     reply.has_kept_original = engine.images.catalog().resolve_content(item.name).has_value();
-  else if (request.keeps_original)
-    reply.has_kept_original = co_await has_original_data(engine, item, request.nested_paths);
+  } else if (request.keeps_original) {
+    CO_TRY(reply.has_kept_original, co_await has_original_data(engine, item, request.nested_paths));
+  }
   if (!reply.has_kept_original) {
     Repository repository(engine.restic, request.access(request.transfers.front()), std::move(cancel));
     CO_TRYV(co_await check_copy_exists(repository, item.copy.snapshot));

@@ -34,25 +34,32 @@ static Result<> create_parents(HostFiles& files, const std::string& path,
   return {};
 }
 
-static bool has_files_below(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept,
-                            const std::string& prefix) {
-  return std::ranges::any_of(files.list_dir(dir + "/" + prefix), [&](const std::string& name) {
-    const std::string path = prefix + name;
+static Result<bool> has_files_below(HostFiles& files, const std::string& dir,
+                                    const std::vector<std::string>& kept, const std::string& prefix) {
+  const auto names = files.list_dir(prefix.empty() ? dir : dir + "/" + prefix);
+  if (!names && names.error().code == Code::kNotFound) return false;
+  if (!names) return fail(names.error());
+  for (const std::string& name : *names) {
+    const std::string path = prefix.empty() ? name : prefix + "/" + name;
     if (path == "lost+found" || "/" + path == kUnfinishedMarker || std::ranges::count(kept, path) > 0)
-      return false;
+      continue;
     const auto info = files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow);
-    return !info || !info->is_directory() || has_files_below(files, dir, kept, path + "/");
-  });
+    if (!info || !info->is_directory()) return true;
+    TRY(const bool has_files, has_files_below(files, dir, kept, path));
+    if (has_files) return true;
+  }
+  return false;
 }
 
-bool has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept) {
+Result<bool> has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept) {
   return has_files_below(files, dir, kept, /*prefix=*/"");
 }
 
 // restic 0.14 overwrites only regular files.
 static Result<> remove_special_files(HostFiles& files, const std::string& dir,
                                      const std::vector<std::string>& kept, const std::string& prefix = "") {
-  for (const std::string& name : files.list_dir(dir + "/" + prefix)) {
+  TRY(const auto names, files.list_dir(dir + "/" + prefix));
+  for (const std::string& name : names) {
     const std::string path = prefix + name;
     TRY(const FileInfo info, files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow));
     if (info.is_regular() || std::ranges::count(kept, path) > 0) continue;
@@ -96,52 +103,86 @@ static Result<std::string> check_place(HostFiles& files, const BackupItem& item)
   return fmt::format("it was on a disk at {}, where nothing is mounted now", disk);
 }
 
-Task<Result<std::string>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
-                                             Repository& repository) {
-  HostFiles& files = engine.restic.files;
-  const BackupItem& item = request.transfers.front().item;
+// Creates the parents, and the directory with its marker. It fails rather than replace a file.
+static Result<> prepare_destination(HostFiles& files, const BackupItem& item, bool may_continue,
+                                    const std::vector<std::string>& nested_paths) {
   const std::string path = item.host_path(), marker = path + kUnfinishedMarker;
-  const MountUsers users(engine.containers, {});
-  CO_TRYV(users.check_stays_in_grant(files, path));
-  CO_TRY(const std::string warning, check_place(files, item));
-  // The leader repeats an item whose end it has not stored. Each whole restore has a writer of its own.
-  const std::string receipt = repository.manifest_dir() + "/restored",
-                    attempt = request.writer + item.copy.snapshot + path;
-  const bool is_repeated = !request.is_manual && files.read_file(receipt) == attempt && !files.exists(marker);
-  if ((request.is_covered || is_repeated) && files.exists(path) &&
-      (item.is_file || has_other_files(files, path, {})))
-    co_return warning;
-  // It would go on with the directory that was moved away.
+  TRYV(create_parents(files, path, item.parents));
+  if (item.is_file) {
+    (void)files.remove_dir(path);  // A container creates a directory in place of a missing file.
+    if (files.exists(path)) return fail(Code::kConflict, path + " exists: move it away");
+    return {};
+  }
+  if (may_continue && files.read_file(marker) == item.copy.snapshot) {
+    TRYV(remove_special_files(files, path, nested_paths));
+  } else {
+    TRY(const bool has_files, has_other_files(files, path, nested_paths));
+    if (has_files) return fail(Code::kConflict, "the directory " + path + " is not empty: move it away");
+  }
+  TRYV(files.make_dirs(path, 0755));
+  (void)files.remove_file(marker);  // A container may have left a link there.
+  return files.write_file(marker, item.copy.snapshot);
+}
+
+// Returns whether the path has its data already: from the copy of a directory above it, or from an attempt
+// that has left a receipt.
+static Result<bool> is_restored(HostFiles& files, const BackupItem& item, bool is_covered, bool has_receipt) {
+  const std::string path = item.host_path();
+  const bool is_repeated = has_receipt && !files.exists(path + kUnfinishedMarker);
+  if (!(is_covered || is_repeated) || !files.exists(path)) return false;
+  if (item.is_file) return true;
+  return has_other_files(files, path, {});
+}
+
+// A container would go on with the directory that was moved away.
+static Result<> check_no_user_runs(const MountUsers& users, const BackupItem& item) {
   for (const LivePtr& user : users.of(item))
     if (is_running(user->record.state.phase))
-      co_return fail(
+      return fail(
           Code::kConflict,
           fmt::format(
               "container {} is using {}: stop it or scale its service to 0, or restore to another path",
-              user->record.name, path));
+              user->record.name, item.host_path()));
+  return {};
+}
 
-  CO_TRYV(files.make_dirs(repository.manifest_dir()));
-  CO_TRYV(create_parents(files, path, item.parents));
+Task<Result<std::string>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
+                                             Repository& repository) {
+  const ResticHost& restic = engine.restic;
+  const BackupItem& item = request.transfers.front().item;
+  const std::string path = item.host_path();
+  const UserPaths tree = {UserPath::tree(path)};
+  const MountUsers users(engine.containers, {});
+  CO_TRYV(co_await users.check_stays_in_grant(restic.shares, path));
+  CO_TRY(const std::string warning, co_await restic.shares.access_all(
+                                        tree, [item](HostFiles& files) { return check_place(files, item); }));
+  // The leader repeats an item whose end it has not stored. Each whole restore has a writer of its own.
+  const std::string receipt = repository.manifest_dir() + "/restored",
+                    attempt = request.writer + item.copy.snapshot + path;
+  const bool has_receipt = !request.is_manual && restic.files.read_file(receipt) == attempt;
+  const auto examine = [item, is_covered = request.is_covered, has_receipt](HostFiles& files) {
+    return is_restored(files, item, is_covered, has_receipt);
+  };
+  CO_TRY(const bool is_done, co_await restic.shares.access_all(tree, examine));
+  if (is_done) co_return warning;
+  CO_TRYV(check_no_user_runs(users, item));
+
+  CO_TRYV(restic.files.make_dirs(repository.manifest_dir()));
+  const auto prepare = [item, is_manual = request.is_manual, kept = request.nested_paths](HostFiles& files) {
+    return prepare_destination(files, item, /*may_continue=*/!is_manual, kept);
+  };
+  CO_TRYV(co_await restic.shares.access_all(tree, prepare));
   if (item.is_file) {
-    (void)files.remove_dir(path);  // A container creates a directory in place of a missing file.
-    if (files.exists(path)) co_return fail(Code::kConflict, path + " exists: move it away");
     CO_TRYV(co_await repository.extract_file(item.copy.snapshot, path));
-    CO_TRYV(files.write_file(receipt, attempt));
+    CO_TRYV(restic.files.write_file(receipt, attempt));
     co_return warning;
   }
-  const bool continues = !request.is_manual && files.read_file(marker) == item.copy.snapshot;
-  if (!continues && has_other_files(files, path, request.nested_paths))
-    co_return fail(Code::kConflict, "the directory " + path + " is not empty: move it away");
-  const auto clear = [&] { return remove_special_files(files, path, request.nested_paths); };
-  if (continues) CO_TRYV(co_await blocking(engine.restic.loop, clear, Lane::kRemote));
-  CO_TRYV(files.make_dirs(path, 0755));
-  (void)files.remove_file(marker);  // A container may have left a link there.
-  CO_TRYV(files.write_file(marker, item.copy.snapshot));
-  CO_TRYV(co_await engine.restic.host.sync_file_system(path));
+  CO_TRYV(co_await restic.host.sync_file_system(path));
   CO_TRYV(co_await repository.extract(item.copy.snapshot, path, request.nested_paths));
-  CO_TRYV(files.write_file(receipt, attempt));
-  CO_TRYV(files.remove_file(marker));
-  CO_TRYV(co_await engine.restic.host.sync_file_system(path));
+  CO_TRYV(restic.files.write_file(receipt, attempt));
+  const auto remove = [](HostFiles& files, const std::string& marker) { return files.remove_file(marker); };
+  CO_TRYV(co_await restic.shares.access(UserPath(path + kUnfinishedMarker), remove));
+  CO_TRYV(co_await restic.host.sync_file_system(path));
   co_return warning;
 }
 

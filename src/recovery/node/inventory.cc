@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/path.h"
+#include "engine/containers/user_paths.h"
 #include "image/reference.h"
 #include "node/image_gc/image_holder.h"
 #include "recovery/node/bind_selection.h"
@@ -25,9 +26,10 @@ BackupOwner standalone_owner(const Container& container) {
 
 class InventoryBuilder {
  public:
-  InventoryBuilder(const BackupEngine& engine, const NodeRequest& request)
+  InventoryBuilder(const BackupEngine& engine, const NodeRequest& request, UnreadItems& unread)
       : engine_(engine),
         request_(request),
+        unread_(unread),
         users_(engine.containers, request.service_labels),
         binds_(select_binds(engine, users_, request)) {}
 
@@ -37,7 +39,9 @@ class InventoryBuilder {
     recall(stored);
     add_cluster_volumes();
     add_images();
-    for (BackupItem& item : list_local_data()) co_await add_local_data(std::move(item));
+    std::vector<BackupItem> local_data = list_local_data();
+    co_await probe_shares(local_data);
+    for (BackupItem& item : local_data) co_await add_local_data(std::move(item));
 
     std::erase_if(ledger_,
                   [](const auto& row) { return row.second.real_path.empty() && !row.second.is_skipped; });
@@ -48,7 +52,7 @@ class InventoryBuilder {
     for (auto& [name, line] : binds_.left_out) binds_.uncovered.insert(std::move(line));
     inventory_.uncovered.assign(binds_.uncovered.begin(), binds_.uncovered.end());
     inventory_.machine = engine_.machine_id;
-    StandaloneRecords containers = export_standalone(engine_);
+    StandaloneRecords containers = co_await export_standalone(engine_);
     if (containers.omitted_count > 0)
       inventory_.uncovered.push_back(fmt::format(
           "{} containers: their records exceed the limit, so remove some", containers.omitted_count));
@@ -110,6 +114,15 @@ class InventoryBuilder {
     return items;
   }
 
+  // Probes all shares at once, so that their timeouts overlap.
+  Task<void> probe_shares(const std::vector<BackupItem>& items) {
+    UserPaths paths;
+    for (const BackupItem& item : items)
+      if (const std::string path = item.host_path(); !path.empty()) paths.emplace(path);
+    for (const auto& [id, live] : engine_.containers.all()) paths.merge(mount_paths(live->record));
+    co_await engine_.restic.shares.survey(std::move(paths));
+  }
+
   void add_definition(BackupItem item) {
     if (label_value(item.options, "type") != "tmpfs")
       binds_.left_out.try_emplace(item.name,
@@ -124,7 +137,9 @@ class InventoryBuilder {
   Task<void> add_local_data(BackupItem item) {
     const std::string path = item.host_path();
     // After any other error, the upload fails, too, and reports it.
-    const auto found = co_await find_data(engine_, item);
+    const auto found = co_await find_data(engine_, item, kInventoryShareTimeout);
+    unread_.erase(item.name);
+    if (!found && found.error().is(kUnresponsiveShare)) unread_[item.name] = found.error();
     const bool is_missing = !found && found.error().code == Code::kNotFound;
     if (is_missing || (found && !found->path.is_directory && !found->path.is_regular)) {
       if (binds_.included.contains(item.name))
@@ -138,15 +153,13 @@ class InventoryBuilder {
       item.is_file = found->path.is_regular;
       item.is_empty = found->path.is_empty;
       if (!path.empty() && found->path.real_path != path) item.real_path = found->path.real_path;
-      item.parents = describe_parents(engine_.restic.files, path);
+      item.parents = found->parents;
     }
     LedgerEntry& row = ledger_[item.name];
     const std::string earlier_real_path = row.real_path;
-    if (!path.empty() && !users_.of(item).empty()) {
-      const auto resolve = [&] { return users_.resolve_bind(engine_, path); };
-      row.real_path =
-          (co_await blocking(engine_.restic.loop, resolve, Lane::kRemote)).value_or(row.real_path);
-    }
+    if (!path.empty() && !users_.of(item).empty())
+      row.real_path = (co_await users_.resolve_bind(engine_, path, /*remembered=*/"", kInventoryShareTimeout))
+                          .value_or(row.real_path);
     const bool has_new_link = row.real_path != path && row.real_path != earlier_real_path;
     const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.includes_binds;
     if (!is_switched_off) binds_.left_out.erase(item.name);
@@ -213,6 +226,7 @@ class InventoryBuilder {
 
   const BackupEngine& engine_;
   const NodeRequest& request_;
+  UnreadItems& unread_;
   const MountUsers users_;
   BindSelection binds_;
   Ledger ledger_;
@@ -221,25 +235,34 @@ class InventoryBuilder {
 
 }  // namespace
 
-Task<Result<NodeInventory>> take_inventory(const BackupEngine& engine, const NodeRequest& request) {
+Task<Result<NodeInventory>> take_inventory(const BackupEngine& engine, const NodeRequest& request,
+                                           UnreadItems& unread) {
   CO_TRYV(co_await note_earlier_copied_files(engine));
-  InventoryBuilder builder(engine, request);
+  InventoryBuilder builder(engine, request, unread);
   co_return co_await builder.run();
 }
 
-Task<Result<FoundData>> find_data(const BackupEngine& engine, BackupItem item) {
-  FoundData found;
+Task<Result<FoundData>> find_data(const BackupEngine& engine, BackupItem item, Duration timeout) {
   std::string path = item.host_path();
-  const bool is_host_path = !path.empty();
-  if (!is_host_path) {
+  std::optional<WallTime> volume_created;
+  if (path.empty()) {
     CO_TRY(const Volume* volume, engine.volumes.find(item.name));
     path = volume->mountpoint;
-    found.origin.created = volume->created;
+    volume_created = volume->created;
   }
-  CO_TRY(found.path,
-         co_await blocking(engine.restic.loop, [&] { return engine.read_path_facts(path); }, Lane::kRemote));
-  if (is_host_path) found.origin = {found.path.created, std::to_string(found.path.inode), found.path.mounts};
-  co_return found;
+  const auto read = [&engine, volume_created](HostFiles& files,
+                                              const std::string& data) -> Result<FoundData> {
+    FoundData found;
+    TRY(found.path, engine.read_path_facts(data));
+    if (volume_created) {
+      found.origin.created = *volume_created;
+      return found;
+    }
+    found.origin = {found.path.created, std::to_string(found.path.inode), found.path.mounts};
+    found.parents = describe_parents(files, data);
+    return found;
+  };
+  co_return co_await engine.restic.shares.access(UserPath(path), read, timeout);
 }
 
 }  // namespace panal

@@ -109,31 +109,39 @@ static std::unexpected<Error> leaves_grant(const std::string& path, const std::s
   return fail(Code::kForbidden, fmt::format("a symbolic link in {} leads out of {}", path, grant));
 }
 
-Result<> MountUsers::check_stays_in_grant(HostFiles& files, const std::string& path) const {
-  const auto grant = grants_.find(path);
-  if (grant == grants_.end() || !files.exists(grant->second)) return {};
-  TRY(const bool escapes, files.escapes_root(grant->second, clean_path(path.substr(grant->second.size()))));
-  if (escapes) return leaves_grant(path, grant->second);
-  return {};
+Task<Result<>> MountUsers::check_stays_in_grant(Shares& shares, std::string path) const {
+  const auto found = grants_.find(path);
+  if (found == grants_.end()) co_return Result<>{};
+  const auto check = [grant = found->second](HostFiles& files, const std::string& below) -> Result<> {
+    if (!files.exists(grant)) return {};
+    TRY(const bool escapes, files.escapes_root(grant, clean_path(below.substr(grant.size()))));
+    if (escapes) return leaves_grant(below, grant);
+    return {};
+  };
+  co_return co_await shares.access(UserPath(path), check);
 }
 
-Result<std::string> MountUsers::resolve_bind(const BackupEngine& engine, const std::string& path,
-                                             const std::string& remembered) const {
-  TRY(std::string real, engine.restic.files.real_path(path));
+Task<Result<std::string>> MountUsers::resolve_bind(const BackupEngine& engine, std::string path,
+                                                   std::string remembered, Duration timeout) const {
+  const auto resolve = [](HostFiles& files, const std::string& named) { return files.real_path(named); };
+  CO_TRY(std::string real, co_await engine.restic.shares.access(UserPath(path), resolve, timeout));
   for (const std::string& own : {engine.data_root, engine.exec_root})
     if (is_within(own, path) || is_within(own, real))
-      return fail(Code::kInvalid, fmt::format("it contains Panal's own directory {}: mount the directories "
-                                              "beside that one, and list those in {}",
-                                              own, kBackupBindsLabel));
+      co_return fail(Code::kInvalid,
+                     fmt::format("it contains Panal's own directory {}: mount the directories "
+                                 "beside that one, and list those in {}",
+                                 own, kBackupBindsLabel));
   // Only a container's record shows whether the link may be followed.
   if (real != path && real != remembered && !host_paths_.contains(path))
-    return fail(Code::kConflict,
-                fmt::format("a symbolic link in its path now leads to {}, and no container mounts it", real));
+    co_return fail(
+        Code::kConflict,
+        fmt::format("a symbolic link in its path now leads to {}, and no container mounts it", real));
   if (const auto grant = grants_.find(path); grant != grants_.end()) {
-    TRY(const std::string real_grant, engine.restic.files.real_path(grant->second));
-    if (!is_within(real, real_grant)) return leaves_grant(path, grant->second);
+    CO_TRY(const std::string real_grant,
+           co_await engine.restic.shares.access(UserPath(grant->second), resolve, timeout));
+    if (!is_within(real, real_grant)) co_return leaves_grant(path, grant->second);
   }
-  return real;
+  co_return real;
 }
 
 }  // namespace panal

@@ -26,11 +26,11 @@ class MountUsers {
   Result<Duration> max_pause_of(const std::vector<LivePtr>& containers) const;
   // Fails if a container mounts the path below a directory that a user may write to, and a symbolic link
   // leads out of that.
-  Result<> check_stays_in_grant(HostFiles& files, const std::string& path) const;
+  Task<Result<>> check_stays_in_grant(Shares& shares, std::string path) const;
   // Returns a host path without symbolic links. Fails if it must not be read. `remembered` is its real path
   // from when a container last mounted it.
-  Result<std::string> resolve_bind(const BackupEngine& engine, const std::string& path,
-                                   const std::string& remembered = "") const;
+  Task<Result<std::string>> resolve_bind(const BackupEngine& engine, std::string path, std::string remembered,
+                                         Duration timeout = kShareTimeout) const;
   // Returns the container's label, or else its service's.
   std::string label_of(const Container& container, const char* key) const;
 

@@ -11,7 +11,7 @@ struct StandaloneRecords {
   std::string text;           // See standalone_format.h. It is empty if there is nothing to restore.
   int64_t omitted_count = 0;  // of the containers that exceed the size limit
 };
-StandaloneRecords export_standalone(const BackupEngine& engine);
+Task<StandaloneRecords> export_standalone(const BackupEngine& engine);
 // Returns the references of the images that those containers need: an ID if the tag has moved since.
 std::set<std::string> standalone_images(const BackupEngine& engine);
 

@@ -66,11 +66,27 @@ std::set<std::string> standalone_images(const BackupEngine& engine) {
   return references;
 }
 
-static bool is_empty_mount(const BackupEngine& engine, const MountPoint& mount) {
-  std::string dir = mount.type == "bind" ? mount.source : "";
+// Returns an empty string if the mount's data is not in a directory of this host.
+static std::string data_directory_of(const BackupEngine& engine, const MountPoint& mount) {
   if (const auto volume = engine.volumes.find(mount.name); volume && mount.driver == "local")
-    dir = (*volume)->options.contains("device") ? bound_directory((*volume)->options) : (*volume)->mountpoint;
-  return !dir.empty() && engine.restic.files.is_empty_dir(dir).value_or(false);
+    return (*volume)->options.contains("device") ? bound_directory((*volume)->options)
+                                                 : (*volume)->mountpoint;
+  return mount.type == "bind" ? mount.source : "";
+}
+
+// A directory that cannot be read counts as having data, so a restore waits for it. That loses nothing, and
+// the backup may not even cover the directory, so the timeout is short.
+static Task<std::set<std::string>> find_empty_directories(const BackupEngine& engine) {
+  constexpr Duration kTimeout = 3s;
+  std::set<std::string> dirs, empty;
+  for (const Container* container : list_standalone(engine.containers))
+    for (const MountPoint& mount : container->mounts) dirs.insert(data_directory_of(engine, mount));
+  dirs.erase("");
+  const auto read = [](HostFiles& files, const std::string& dir) { return files.is_empty_dir(dir); };
+  for (const std::string& dir : dirs)
+    if ((co_await engine.restic.shares.access(UserPath(dir), read, kTimeout)).value_or(false))
+      empty.insert(dir);
+  co_return empty;
 }
 
 static constexpr const char* kSetupFilesMarker = "/has-setup-files";
@@ -102,7 +118,8 @@ bool has_setup_files(Containers& containers, const Container& container) {
   return containers.host_files().exists(containers.dir(container) + kSetupFilesMarker);
 }
 
-static StandaloneContainer describe_standalone(const BackupEngine& engine, const Container& c) {
+static StandaloneContainer describe_standalone(const BackupEngine& engine, const Container& c,
+                                               const std::set<std::string>& empty_dirs) {
   StandaloneContainer saved{.record = c, .images = describe_used_images(engine.images.catalog(), c)};
   saved.lacks_setup_files = has_setup_files(engine.containers, c);
   saved.record.layers.clear();
@@ -117,14 +134,16 @@ static StandaloneContainer describe_standalone(const BackupEngine& engine, const
       return mount.type == "bind" && is_within(mount.source, engine.exec_root);
     });
   for (const MountPoint& mount : c.mounts)
-    if (is_empty_mount(engine, mount)) saved.empty_mounts.push_back(mount.destination);
+    if (empty_dirs.contains(data_directory_of(engine, mount)))
+      saved.empty_mounts.push_back(mount.destination);
   for (const auto& [name, endpoint] : engine.containers.records().network_owner(c).networks)
     if (const auto network = engine.networks.find(name); network && is_physical_network(**network))
       saved.physical_network = name;
   return saved;
 }
 
-StandaloneRecords export_standalone(const BackupEngine& engine) {
+Task<StandaloneRecords> export_standalone(const BackupEngine& engine) {
+  const std::set<std::string> empty_dirs = co_await find_empty_directories(engine);
   StandaloneState state{.ingress = engine.certificates.settings()};
   if (const CertificateIssuer* issuer = engine.certificates.issuer()) state.issuer = *issuer;
   for (const auto& [name, host] : engine.certificates.hosts()) state.certificates.push_back(host);
@@ -136,7 +155,7 @@ StandaloneRecords export_standalone(const BackupEngine& engine) {
   StandaloneRecords records;
   size_t size_bytes = 0;
   for (const Container* container : list_standalone(engine.containers)) {
-    StandaloneContainer saved = describe_standalone(engine, *container);
+    StandaloneContainer saved = describe_standalone(engine, *container, empty_dirs);
     const size_t record_bytes = encode_json(saved).size();
     if (size_bytes + record_bytes > kMaxStandaloneBytes) {
       ++records.omitted_count;
@@ -151,7 +170,7 @@ StandaloneRecords export_standalone(const BackupEngine& engine) {
   records.count = std::ssize(state.containers);
   if (records.count > 0 || !state.networks.empty() || state.ingress.is_configured || state.issuer)
     records.text = encode_json(state);
-  return records;
+  co_return records;
 }
 
 }  // namespace panal

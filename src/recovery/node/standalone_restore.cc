@@ -82,6 +82,16 @@ Endpoint disconnected_endpoint(const Endpoint& old) {
   return endpoint;
 }
 
+// The directories that a restore has created above one of the `restored` paths do not count.
+bool has_own_files(HostFiles& files, const std::string& path, const std::vector<std::string>& restored) {
+  if (std::ranges::count(restored, path) > 0) return false;
+  if (std::ranges::none_of(restored, [&](const auto& other) { return is_within(other, path); }))
+    return !files.is_directory(path) || !files.is_empty_dir(path).value_or(true);
+  return std::ranges::any_of(files.list_dir_or_empty(path), [&](const std::string& name) {
+    return has_own_files(files, clean_absolute_path(path + "/" + name), restored);
+  });
+}
+
 class StandaloneRestore {
  public:
   StandaloneRestore(const BackupEngine& engine, const NodeRequest& request, StandaloneState state)
@@ -158,39 +168,33 @@ class StandaloneRestore {
     return mount.type == "volume" && found != state_.volumes.end() ? &found->second : nullptr;
   }
 
-  // The directories that a restore has created above another path do not count.
-  bool has_own_files(const std::string& path) const {
-    HostFiles& files = engine_.restic.files;
-    if (std::ranges::count(request_.restored, path) > 0) return false;
-    if (std::ranges::none_of(request_.restored, [&](const auto& other) { return is_within(other, path); }))
-      return !files.is_directory(path) || !files.is_empty_dir(path).value_or(true);
-    return std::ranges::any_of(files.list_dir(path), [&](const std::string& name) {
-      return has_own_files(clean_absolute_path(path + "/" + name));
-    });
-  }
-
-  bool has_data(const StandaloneContainer& saved, const MountPoint& mount) const {
+  // The data on a share that does not respond counts as missing.
+  Task<bool> has_data(const StandaloneContainer& saved, const MountPoint& mount) const {
     const bool was_empty = std::ranges::count(saved.empty_mounts, mount.destination) > 0;
     std::string path = mount.type == "bind" ? clean_absolute_path(mount.source) : "";
     if (const Volume* volume = saved_volume(mount)) {
       const auto current = engine_.volumes.find(mount.name);
       if (std::ranges::count(request_.restored, mount.name) > 0 || engine_.volumes.is_plugin(volume->driver))
-        return true;
+        co_return true;
       if (!volume->options.contains("device"))
-        return was_empty || (current && (*current)->created == volume->created);
+        co_return was_empty || (current && (*current)->created == volume->created);
       path = bound_directory(volume->options);
     }
-    if (path.empty()) return true;
+    if (path.empty()) co_return true;
     const auto contains_path = [&](const std::string& other) { return is_within(path, other); };
-    return engine_.restic.files.exists(path) &&
-           (was_empty || std::ranges::any_of(request_.restored, contains_path) || has_own_files(path));
+    const bool may_be_empty = was_empty || std::ranges::any_of(request_.restored, contains_path);
+    const auto examine = [path, may_be_empty,
+                          restored = request_.restored](HostFiles& files) -> Result<bool> {
+      return files.exists(path) && (may_be_empty || has_own_files(files, path, restored));
+    };
+    co_return (co_await engine_.restic.shares.access_all({UserPath(path)}, examine)).value_or(false);
   }
 
   // Returns an empty string if all mounts have their data.
-  std::string describe_missing_data(const StandaloneContainer& saved) const {
+  Task<std::string> describe_missing_data(const StandaloneContainer& saved) const {
     std::vector<std::string> missing;
     for (const MountPoint& mount : saved.record.mounts) {
-      if (has_data(saved, mount)) continue;
+      if (co_await has_data(saved, mount)) continue;
       const Volume* volume = saved_volume(mount);
       missing.push_back(!volume             ? "the bind mount " + mount.source
                         : volume->anonymous ? "the anonymous volume at " + mount.destination
@@ -198,7 +202,7 @@ class StandaloneRestore {
     }
     if (saved.lacks_setup_files)
       missing.emplace_back("the files that were copied into it (`compose up` adds its own again)");
-    return join(missing, " and ");
+    co_return join(missing, " and ");
   }
 
   // Returns what the container would share with the original, or an empty string.
@@ -256,10 +260,10 @@ class StandaloneRestore {
   }
 
   // Returns the record of a container that does not run.
-  Container make_record(const StandaloneContainer& saved) const {
+  Task<Container> make_record(const StandaloneContainer& saved) const {
     Container c = saved.record;
     // No restart policy applies to a container that has never been started.
-    if (c.state.phase != Phase::kExited || !describe_missing_data(saved).empty()) c.state = {};
+    if (c.state.phase != Phase::kExited || !(co_await describe_missing_data(saved)).empty()) c.state = {};
     c.desired_state = c.state.phase == Phase::kExited ? DesiredState::kStopped : DesiredState::kNone;
     // `compose up` copies its files only into a container that it creates.
     if (const auto hash = c.config.labels.find("com.docker.compose.config-hash");
@@ -271,10 +275,10 @@ class StandaloneRestore {
     for (const auto& [name, endpoint] : saved.record.networks)
       if (!is_egress_endpoint(c, name)) c.networks[name] = disconnected_endpoint(endpoint);
     if (is_on_none_network(c)) c.networks["none"] = {};  // The import expects Docker's form.
-    if (!request_.is_rehearsal) return c;
+    if (!request_.is_rehearsal) co_return c;
     c.host.annotations[kRehearsalAnnotation] = "true";
     if (is_remote_log_driver(c.host.log_config.type)) c.host.log_config = {.type = kRehearsalLogDriver};
-    return c;
+    co_return c;
   }
 
   Task<Result<>> create(const StandaloneContainer& saved) {
@@ -294,7 +298,7 @@ class StandaloneRestore {
     for (const auto& [network, endpoint] : saved.record.networks)
       if (failed_.contains("network " + network))
         co_return fail(Code::kNotFound, "its network " + network + " is missing");
-    Container c = make_record(saved);
+    Container c = co_await make_record(saved);
     if (const auto obtained = co_await obtain_images(saved, c); !obtained) {
       if (is_running(saved.record.state.phase) || obtained.error().code != Code::kNotFound)
         co_return obtained;
@@ -324,7 +328,7 @@ class StandaloneRestore {
     // Only a restore turns a container that has run into one that has never been started.
     if (!live || live->record.state.started_at != WallTime{} || saved.record.state.started_at == WallTime{})
       co_return;
-    if (const std::string missing = describe_missing_data(saved); !missing.empty()) {
+    if (const std::string missing = co_await describe_missing_data(saved); !missing.empty()) {
       held_.insert(saved.record.id);
       notes_.push_back(
           fmt::format("container {0} was not started, because the data of {1} is not back: "

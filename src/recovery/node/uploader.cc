@@ -157,19 +157,20 @@ Task<std::vector<LiveDirectory>> Uploader::upload_first_passes() {
 }
 
 Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, LiveDirectory& live) {
-  HostFiles& files = engine_.restic.files;
   const BackupItem& next = item(live.index);
-  const auto resolve = [&]() -> Result<std::string> {
-    if (const auto info = files.stat(live.dir);
-        !info || !(next.is_file ? info->is_regular() : info->is_directory()))
-      return fail(Code::kInvalid,
-                  live.dir + (next.is_file ? " is not a regular file" : " is not a directory"));
-    if (next.host_path().empty()) return files.real_path(live.dir);
-    const auto remembered = remembered_real_paths_.find(live.dir);
-    return users.resolve_bind(engine_, live.dir,
-                              remembered == remembered_real_paths_.end() ? "" : remembered->second);
+  const auto check_type = [is_file = next.is_file](HostFiles& files,
+                                                   const std::string& path) -> Result<std::string> {
+    if (const auto info = files.stat(path); !info || !(is_file ? info->is_regular() : info->is_directory()))
+      return fail(Code::kInvalid, path + (is_file ? " is not a regular file" : " is not a directory"));
+    return files.real_path(path);
   };
-  CO_TRY(live.dir, co_await blocking(engine_.restic.loop, resolve, Lane::kRemote));
+  CO_TRY(std::string real, co_await engine_.restic.shares.access(UserPath(live.dir), check_type));
+  if (!next.host_path().empty()) {
+    const auto known = remembered_real_paths_.find(live.dir);
+    const std::string remembered = known == remembered_real_paths_.end() ? "" : known->second;
+    CO_TRY(real, co_await users.resolve_bind(engine_, live.dir, remembered));
+  }
+  live.dir = std::move(real);
   DirectoryUpload upload(engine_.restic, repository(live.index));
   auto copy = co_await upload.add_live(live.dir, next.copy);
   co_await check_links(live.index, live.dir);

@@ -42,7 +42,9 @@ std::string BackupArchive::repository_name(const BackupItem& item) const {
 
 Error BackupArchive::explain(Error error) const {
   if (error.is(kRepositoryMissing))
-    error.message = "there are no backups at " + target_.url;
+    error.message =
+        "there are no backups at " + target_.url +
+        (target_.is_directory() ? ": if that directory is on a share or a disk, mount it first" : "");
   else if (error.is(kWrongRepositoryPassword))
     error.message = "the recovery key does not open the backups at " + target_.url;
   else if (error.code != Code::kUnsupported)

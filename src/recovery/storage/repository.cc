@@ -109,6 +109,7 @@ Task<Result<std::string>> Repository::run_briefly(ResticJob job) {
   cancel_->remove_callback(stop.get());
   if (result) co_return output;
   if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
+  if (result.error().is(kUnresponsiveShare)) co_return fail(result.error());
   const bool has_message = !result.error().message.starts_with("panal-unpack exited");
   if (stop->is_cancelled() && !has_message) co_return fail(Code::kTimeout, "the target does not respond");
   co_return fail(explain_restic_error(result.error()));
@@ -246,19 +247,26 @@ static Result<> move_restored_file(HostFiles& files, const std::string& from, co
 
 // restic gets a directory of its own, so that it does not see the file's neighbors.
 Task<Result<>> Repository::extract_file(std::string snapshot, std::string path) {
-  HostFiles& files = host_.files;
   const std::string parent = path.substr(0, std::max<size_t>(path.rfind('/'), 1));
   const std::string staged = parent + "/.panal-restore-" + host_.sha256_hex(path).substr(0, 12);
-  const auto remove_staged = [&] { return files.exists(staged) ? files.remove_tree(staged) : Result<>{}; };
-  if (!files.exists(parent)) CO_TRYV(files.make_dirs(parent, 0755));
-  CO_TRYV(co_await blocking(host_.loop, remove_staged, Lane::kLong));
-  CO_TRYV(files.make_dirs(staged));
+  const auto remove_staged = [](HostFiles& files, const std::string& dir) {
+    return files.exists(dir) ? files.remove_tree(dir) : Result<>{};
+  };
+  const auto create_staged = [parent, remove_staged](HostFiles& files, const std::string& dir) -> Result<> {
+    if (!files.exists(parent)) TRYV(files.make_dirs(parent, 0755));
+    TRYV(remove_staged(files, dir));
+    return files.make_dirs(dir);
+  };
+  CO_TRYV(co_await host_.shares.access(UserPath(staged), create_staged));
 
   Result<> result = co_await restore_and_sync(
       {.args = {"--target", std::string(kResticRestoreDir) + kResticDataDir, snapshot},
        .destination_dir = staged});
-  if (result) result = move_restored_file(files, staged + kResticDataDir, path);
-  (void)co_await blocking(host_.loop, remove_staged, Lane::kLong);  // The next restore removes it, too.
+  const auto move = [staged](HostFiles& files, const std::string& to) {
+    return move_restored_file(files, staged + kResticDataDir, to);
+  };
+  if (result) result = co_await host_.shares.access(UserPath(path), move);
+  (void)co_await host_.shares.access(UserPath(staged), remove_staged);  // The next restore removes it, too.
   CO_TRYV(std::move(result));
   co_return co_await host_.host.sync_file_system(parent);
 }
@@ -329,7 +337,7 @@ Task<Result<>> Repository::check(int percent_of_data) {
 }
 
 Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories) {
-  for (const std::string& name : host.files.list_dir(host.cache_dir)) {
+  for (const std::string& name : host.files.list_dir_or_empty(host.cache_dir)) {
     const std::string owner = name.substr(0, name.rfind(kManifestDirSuffix));
     if (owner == kIndexRepository || std::ranges::count(repositories, owner) > 0) continue;
     const auto remove = [&] { return host.files.remove_tree(host.cache_dir + "/" + name); };

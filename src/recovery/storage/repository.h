@@ -4,6 +4,7 @@
 
 #include "io/backup_host.h"
 #include "io/host_files.h"
+#include "io/shares.h"
 #include "recovery/storage/pipe.h"
 #include "recovery/storage/restic_output.h"
 #include "recovery/storage/target.h"
@@ -20,7 +21,8 @@ inline constexpr const char* kLiveSnapshotTag = "live";
 struct ResticHost {
   Loop& loop;
   BackupHost& host;
-  HostFiles& files;
+  HostFiles& files;  // only for the daemon's own paths
+  Shares& shares;    // for those that users name
   std::string cache_dir;
   std::function<std::string(std::string_view)> sha256_hex;
 };

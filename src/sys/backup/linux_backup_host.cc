@@ -1,7 +1,6 @@
 #include "sys/backup/linux_backup_host.h"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/stat.h>
 
 #include <filesystem>
@@ -12,7 +11,6 @@
 #include "sys/backup/change_detection.h"
 #include "sys/backup/tree_search.h"
 #include "sys/process/find_program.h"
-#include "sys/process/unpack_process.h"
 
 namespace panal {
 
@@ -21,15 +19,12 @@ static Result<std::string> find_package_program(const std::string& program, cons
   return fail(Code::kUnsupported, missing_program_message(program, package, exists));
 }
 
-static Task<Result<>> run_until_cancelled(AsioLoop& loop, std::vector<std::string> argv, Source input,
-                                          Sink output, std::shared_ptr<CancelToken> cancel) {
-  const auto on_process = [&](int pid) {
-    if (pid != 0)
-      cancel->on_cancel(&argv, [pid] { ::kill(pid, SIGKILL); });
-    else
-      cancel->remove_callback(&argv);
-  };
-  co_return co_await run_unpack(loop, argv, std::move(input), std::move(output), on_process);
+static UserPaths paths_of(const ResticJob& job) {
+  UserPaths paths;
+  for (const std::string& dir : {job.source_dir, job.destination_dir})
+    if (!dir.empty()) paths.insert(UserPath::tree(dir));
+  if (!job.target_dir.empty()) paths.emplace(job.target_dir);
+  return paths;
 }
 
 Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink output,
@@ -47,25 +42,29 @@ Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink out
     if (!header.empty() || !input) co_return std::exchange(header, {});
     co_return co_await input();
   };
-  co_return co_await run_until_cancelled(loop_, argv, source, std::move(output), std::move(cancel));
+  co_return co_await processes_.run(argv, paths_of(job), source, std::move(output), std::move(cancel));
 }
 
 Task<Result<>> LinuxBackupHost::update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) {
   const Sink no_output = [](std::string_view) -> Task<Result<>> { co_return Result<>{}; };
-  return run_until_cancelled(loop_, {unpack_path_, "local-copy", encode_json(job)}, /*input=*/nullptr,
-                             no_output, std::move(cancel));
+  return processes_.run({unpack_path_, "local-copy", encode_json(job)}, {UserPath::tree(job.source)},
+                        /*input=*/nullptr, no_output, std::move(cancel));
 }
 
 Task<Result<PreparedPass>> LinuxBackupHost::prepare_pass(std::string dir, EarlierPass earlier) {
-  return blocking(loop_, [dir, earlier] { return prepare_live_tree(dir, earlier); }, Lane::kRemote);
+  const auto prepare = [dir, earlier](HostFiles&) { return prepare_live_tree(dir, earlier); };
+  return shares_.access_all({UserPath::tree(dir)}, prepare);
 }
 
 Task<TreeSurvey> LinuxBackupHost::survey(std::string dir, WallTime since) {
-  return blocking(loop_, [dir, since] { return survey_live_tree(dir, since); }, Lane::kRemote);
+  const auto read = [dir, since](HostFiles&) -> Result<TreeSurvey> { return survey_live_tree(dir, since); };
+  const auto survey = co_await shares_.access_all({UserPath::tree(dir)}, read);
+  co_return survey.value_or(TreeSurvey{.has_changed = true});
 }
 
 Task<bool> LinuxBackupHost::has_unusual_link(std::string dir) {
-  return blocking(loop_, [dir] { return tree_has_unusual_link(dir); }, Lane::kRemote);
+  const auto search = [dir](HostFiles&) -> Result<bool> { return tree_has_unusual_link(dir); };
+  co_return (co_await shares_.access_all({UserPath::tree(dir)}, search)).value_or(false);
 }
 
 Task<bool> LinuxBackupHost::has_injected_file(std::string layer, WallTime container_created) {
@@ -92,21 +91,21 @@ Task<Result<>> LinuxBackupHost::copy_tree(std::string from, std::string to) {
 }
 
 Task<Result<>> LinuxBackupHost::sync_file_system(std::string dir) {
-  const auto sync = [dir]() -> Result<> {
+  const auto sync = [dir](HostFiles&) -> Result<> {
     const Fd fd(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!fd || ::syncfs(fd.get()) != 0) return fail(sys_error(errno, "sync", dir));
     return {};
   };
-  return blocking(loop_, sync, Lane::kLong);
+  return shares_.access_all({UserPath(dir)}, sync);
 }
 
 Task<bool> LinuxBackupHost::share_file_system(std::string dir, std::string other_dir) {
-  const auto compare = [dir, other_dir] {
+  const auto compare = [dir, other_dir](HostFiles&) -> Result<bool> {
     struct stat first, second;
     return ::stat(dir.c_str(), &first) == 0 && ::stat(other_dir.c_str(), &second) == 0 &&
            first.st_dev == second.st_dev;
   };
-  return blocking(loop_, compare, Lane::kRemote);
+  co_return (co_await shares_.access_all({UserPath(dir), UserPath(other_dir)}, compare)).value_or(false);
 }
 
 }  // namespace panal

@@ -1,14 +1,15 @@
 // Implements BackupHost. restic runs in the sandbox of `panal-unpack restic`.
 #pragma once
 #include "io/backup_host.h"
+#include "sys/backup/watched_process.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {
 
 class LinuxBackupHost final : public BackupHost {
  public:
-  LinuxBackupHost(AsioLoop& loop, std::string unpack_path)
-      : loop_(loop), unpack_path_(std::move(unpack_path)) {}
+  LinuxBackupHost(AsioLoop& loop, Shares& shares, std::string unpack_path)
+      : loop_(loop), shares_(shares), processes_(loop, shares), unpack_path_(std::move(unpack_path)) {}
 
   Task<Result<>> run_restic(ResticJob job, Source input, Sink output,
                             std::shared_ptr<CancelToken> cancel) override;
@@ -24,6 +25,8 @@ class LinuxBackupHost final : public BackupHost {
 
  private:
   AsioLoop& loop_;
+  Shares& shares_;
+  WatchedProcesses processes_;
   const std::string unpack_path_;
 };
 

@@ -102,20 +102,20 @@ void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_r
   if (cgroup.size() < 2 || cgroup[0] != '/' || cgroup.find("/..") != std::string::npos) return;
   (void)remove_dir(cgroup_root + cgroup);
   // With cgroup v1, each controller has its own hierarchy below the root.
-  for (const auto& name : list_dir(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
+  for (const auto& name : list_dir_or_empty(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
 }
 
 // Removes crun's state directory of a container, and returns true on success. The status file is deleted
 // last, so that the next daemon can finish an interrupted removal.
 static bool remove_state(const std::string& state) {
-  for (const auto& name : list_dir(state))
+  for (const auto& name : list_dir_or_empty(state))
     if (name != "status" && !remove_tree(state + "/" + name)) return false;
   ::unlink((state + "/status").c_str());
   return ::rmdir(state.c_str()) == 0;
 }
 
 bool remove_exited_container(const std::string& state, const std::string& cgroup_root) {
-  if (list_dir(state).empty()) return ::rmdir(state.c_str()) == 0;  // only the directory was left
+  if (list_dir_or_empty(state).empty()) return ::rmdir(state.c_str()) == 0;  // only the directory was left
   const auto text = read_file(state + "/status", 65536);
   const auto json = text ? parse_json(*text) : fail(Code::kNotFound, "");
   const auto* status = json ? json->if_object() : nullptr;
@@ -137,7 +137,7 @@ bool remove_exited_container(const std::string& state, const std::string& cgroup
     return false;
   if (!remove_dir(cgroup_root + path)) return false;  // the kernel keeps a cgroup that has processes
   // With cgroup v1, each controller has its own hierarchy below the root.
-  for (const auto& name : list_dir(cgroup_root))
+  for (const auto& name : list_dir_or_empty(cgroup_root))
     if (!remove_dir(cgroup_root + "/" + name + path)) return false;
   return remove_state(state);
 }

@@ -195,7 +195,7 @@ Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
   // conmon.pid is among them because conmon syncs that file to disk if it replaces an existing one.
   for (const char* stale : {"/config.json", "/attach", "/ctl", "/winsz", "/oom", "/pidfile", "/conmon.pid"})
     ::unlink((bundle + stale).c_str());
-  for (const auto& name : list_dir(bundle))
+  for (const auto& name : list_dir_or_empty(bundle))
     if (name.starts_with("conmon-term.")) ::unlink((bundle + "/" + name).c_str());
   clear_exit(pending.id);
   const std::string file = bundle + "/config.json";

@@ -218,7 +218,7 @@ static std::set<std::string> containers_being_created(const std::string& state,
                                                       const CustomRuntimes& custom_runtimes) {
   std::set<std::string> out;
   const std::string root_flag = std::string("--root=") + state;
-  for (const auto& pid : list_dir("/proc")) {
+  for (const auto& pid : list_dir_or_empty("/proc")) {
     if (!parse_int(pid)) continue;
     const auto text = read_file("/proc/" + pid + "/cmdline", 65536);
     if (!text || text->find("--root=") == std::string::npos) continue;

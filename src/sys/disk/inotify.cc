@@ -120,7 +120,7 @@ static bool watch_creations(int inotify, const std::string& dir) {
 }
 
 Task<void> wait_for_directory_entry(AsioLoop& loop, std::vector<std::string> dirs) {
-  const auto has_entry = [](const std::string& dir) { return !list_dir(dir).empty(); };
+  const auto has_entry = [](const std::string& dir) { return !list_dir_or_empty(dir).empty(); };
   if (std::ranges::any_of(dirs, has_entry)) co_return;
   Fd descriptor(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
   if (!descriptor) co_return;

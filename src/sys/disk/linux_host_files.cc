@@ -34,7 +34,9 @@ Result<FileInfo> LinuxHostFiles::stat(const std::string& path, Symlink symlink) 
                   info.st_size, major(info.st_rdev), minor(info.st_rdev)};
 }
 
-std::vector<std::string> LinuxHostFiles::list_dir(const std::string& path) { return panal::list_dir(path); }
+Result<std::vector<std::string>> LinuxHostFiles::list_dir(const std::string& path) {
+  return panal::list_dir(path);
+}
 
 Result<bool> LinuxHostFiles::is_empty_dir(const std::string& path) {
   std::error_code error;

@@ -1,13 +1,14 @@
-// Implements HostFiles with Linux system calls. It has no state.
+// Implements HostFiles with Linux system calls.
 #pragma once
 #include "io/host_files.h"
+#include "sys/disk/mount_table.h"
 
 namespace panal {
 
 class LinuxHostFiles final : public HostFiles {
  public:
   Result<FileInfo> stat(const std::string& path, Symlink symlink) override;
-  std::vector<std::string> list_dir(const std::string& path) override;
+  Result<std::vector<std::string>> list_dir(const std::string& path) override;
   Result<bool> is_empty_dir(const std::string& path) override;
   Result<std::string> read_file(const std::string& path, size_t limit_bytes) override;
   Result<std::string> real_path(const std::string& path) override;
@@ -25,6 +26,11 @@ class LinuxHostFiles final : public HostFiles {
   std::shared_ptr<void> hold_small_files(const std::string& path) override;
   Result<std::vector<std::string>> mount_flags(const std::string& path) override;
   Result<> make_mount_shared(const std::string& mount_point) override;
+  std::shared_ptr<const MountedFileSystems> mounts() override { return mount_table_.read(); }
+  void probe(const std::string& path) override { probe_file_system(path); }
+
+ private:
+  MountTableCache mount_table_;
 };
 
 }  // namespace panal

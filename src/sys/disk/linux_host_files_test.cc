@@ -13,7 +13,7 @@ namespace panal {
 // Returns the paths below `dir` that this process has open, as /proc shows them.
 static std::set<std::string> open_paths_below(const std::string& dir) {
   std::set<std::string> paths;
-  for (const auto& fd : list_dir("/proc/self/fd")) {
+  for (const auto& fd : list_dir_or_empty("/proc/self/fd")) {
     std::error_code ignored;
     const std::string target = std::filesystem::read_symlink("/proc/self/fd/" + fd, ignored);
     if (target.starts_with(dir + "/")) paths.insert(target.substr(dir.size() + 1));

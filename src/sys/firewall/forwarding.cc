@@ -17,7 +17,7 @@ static std::vector<std::string> paths_of(IpVersion version) {
 // accept_ra is 2, and would lose its default route.
 static Result<> keep_router_advertisements() {
   const std::string directory = "/proc/sys/net/ipv6/conf/";
-  for (const auto& name : list_dir(directory)) {
+  for (const auto& name : list_dir_or_empty(directory)) {
     const std::string path = directory + name + "/accept_ra";
     const auto value = read_file(path);
     if (name == "all" || !value || trim(*value) != "1") continue;

@@ -32,9 +32,9 @@ DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string roo
 Result<> DiskLayerStore::open() {
   const std::string ingest = root_ + "/ingest";
   std::vector<std::string> leftovers;
-  for (const auto& name : list_dir(ingest)) leftovers.push_back(ingest + "/" + name);
+  for (const auto& name : list_dir_or_empty(ingest)) leftovers.push_back(ingest + "/" + name);
   // Earlier versions renamed the ingest directory to "ingest-ID" before they removed it.
-  for (const auto& name : list_dir(root_))
+  for (const auto& name : list_dir_or_empty(root_))
     if (name.starts_with("ingest-")) leftovers.push_back(root_ + "/" + name);
   for (const auto& old : leftovers) loop_.offload([old] { (void)remove_tree(old); }, [] {}, Lane::kLong);
   for (const char* dir : {"/blobs/sha256", "/layers", "/ingest"}) {
@@ -220,14 +220,14 @@ Task<Result<>> DiskLayerStore::remove_layer(int64_t number) {
 
 std::vector<int64_t> DiskLayerStore::stored_layers() const {
   std::vector<int64_t> out;
-  for (const auto& name : list_dir(root_ + "/layers"))
+  for (const auto& name : list_dir_or_empty(root_ + "/layers"))
     if (const auto number = parse_int(name)) out.push_back(*number);
   return out;
 }
 
 std::vector<std::string> DiskLayerStore::stored_blobs() const {
   std::vector<std::string> out;
-  for (const auto& name : list_dir(root_ + "/blobs/sha256")) out.push_back("sha256:" + name);
+  for (const auto& name : list_dir_or_empty(root_ + "/blobs/sha256")) out.push_back("sha256:" + name);
   return out;
 }
 
@@ -332,11 +332,31 @@ const IdMap& DiskLayerStore::id_map_for(IdMapping mapping) const {
 
 Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type, std::string options,
                                             std::string target) {
-  return blocking(loop_, [=] { return mount_volume_device(device, type, options, target); }, Lane::kRemote);
+  return blocking(loop_, [=] { return mount_volume_device(device, type, options, target); }, Lane::kShare);
 }
 
-Task<Result<>> DiskLayerStore::unmount_device(std::string target) {
-  return blocking(loop_, [=] { return unmount_all(target); }, Lane::kRemote);
+// Each job makes a single call, so one that returns late cannot remove a newer mount.
+Task<Result<>> DiskLayerStore::unmount_device(std::string target, std::optional<Duration> flush_timeout) {
+  struct Unmount {
+    int error = 0;
+    bool is_done = false;
+    Event done;
+  };
+  for (;;) {
+    const auto call = std::make_shared<Unmount>();
+    const auto work = [target, call] {
+      if (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) call->error = errno;
+    };
+    const auto finish = [&loop = loop_, call] {
+      call->is_done = true;
+      call->done.notify(loop);
+    };
+    loop_.offload(work, finish, Lane::kShare);
+    if (!co_await call->done.wait_until(loop_, [&] { return call->is_done; }, flush_timeout)) break;
+    if (call->error == EINVAL || call->error == ENOENT) break;  // No mount is left.
+    if (call->error != 0) co_return fail(sys_error(call->error, "umount", target));
+  }
+  co_return Result<>{};
 }
 
 Task<Result<>> DiskLayerStore::copy_directory(std::string root, std::string path, std::string target) {

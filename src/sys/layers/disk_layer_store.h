@@ -59,7 +59,7 @@ class DiskLayerStore final : public LayerStore {
   Result<std::string> read_in_root(const std::string& root, const std::string& path) override;
   Result<std::string> make_dir_in_root(const std::string& root, const std::string& path,
                                        IdMapping mapping) override;
-  Task<Result<>> unmount_device(std::string target) override;
+  Task<Result<>> unmount_device(std::string target, std::optional<Duration> flush_timeout) override;
   Task<Result<>> copy_up(std::string root, std::string path, std::string target) override {
     return populator_.populate(std::move(root), std::move(path), std::move(target));
   }

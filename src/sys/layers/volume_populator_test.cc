@@ -48,18 +48,18 @@ TEST_CASE_FIXTURE(PopulatorFixture,
                   "volume populator: a volume with data is kept, but an interrupted copy is replaced") {
   REQUIRE(write_file(volume + "/existing", ""));
   CHECK(populate());
-  CHECK(list_dir(volume) == std::vector<std::string>{"existing"});
+  CHECK(list_dir_or_empty(volume) == std::vector<std::string>{"existing"});
 
   REQUIRE(write_file(marker, ""));
   CHECK(populate());
-  CHECK(list_dir(volume) == std::vector<std::string>{"copied"});
+  CHECK(list_dir_or_empty(volume) == std::vector<std::string>{"copied"});
   CHECK(!exists(marker));
 }
 
 TEST_CASE_FIXTURE(PopulatorFixture, "volume populator: a failed copy leaves the volume empty") {
   copy_result = fail(Code::kInternal, "no space left on device");
   CHECK(!populate());
-  CHECK(list_dir(volume).empty());
+  CHECK(list_dir_or_empty(volume).empty());
   CHECK(!exists(marker));
 }
 

@@ -1,5 +1,6 @@
 #include "sys/loop/asio_loop.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -11,6 +12,9 @@
 namespace panal {
 
 struct ThreadPool {
+  static constexpr size_t kKeptThreads = 4;  // Further ones end when they are idle.
+  static constexpr Duration kIdleThreadLifetime = 10s;
+
   explicit ThreadPool(size_t max_threads) : max_threads(max_threads) {}
   const size_t max_threads;  // Threads are started on demand.
   std::mutex mutex;
@@ -33,7 +37,11 @@ struct ThreadPool {
     for (;;) {
       std::unique_lock lock(mutex);
       ++idle;
-      wake.wait(lock, [this] { return stopping || !jobs.empty(); });
+      const auto has_work = [this] { return stopping || !jobs.empty(); };
+      while (!has_work() && threads.size() > kKeptThreads)
+        if (!wake.wait_for(lock, kIdleThreadLifetime, has_work) && threads.size() > kKeptThreads)
+          return retire();
+      wake.wait(lock, has_work);
       --idle;
       if (jobs.empty()) return;
       auto job = std::move(jobs.front());
@@ -41,6 +49,13 @@ struct ThreadPool {
       lock.unlock();
       job();
     }
+  }
+  // Removes the calling thread, which is idle and holds the mutex.
+  void retire() {
+    const auto self = std::ranges::find(threads, std::this_thread::get_id(), &std::thread::get_id);
+    self->detach();
+    threads.erase(self);
+    --idle;
   }
   ~ThreadPool() {
     {
@@ -58,6 +73,8 @@ struct AsioLoop::State {
   TimerId next_timer = 1;
   // Most jobs wait for the disk or the kernel, so the sizes do not depend on the number of CPUs.
   ThreadPool quick{3}, slow{4}, remote{4}, raft_log{1};
+  // A share that hangs keeps the threads that it has. Shares gives each only a few.
+  ThreadPool share{256};
   ThreadPool& pool_for(Lane lane) {
     switch (lane) {
       case Lane::kQuick:
@@ -66,6 +83,8 @@ struct AsioLoop::State {
         return slow;
       case Lane::kRemote:
         return remote;
+      case Lane::kShare:
+        return share;
       case Lane::kRaftLog:
         return raft_log;
     }

@@ -31,7 +31,7 @@ Result<> hold_sockets(const std::string& holder_file, std::vector<int> sockets,
 
 static Result<HeldSockets> copy_sockets_of(int pid, const Fd& pidfd) {
   HeldSockets out;
-  for (const std::string& name : list_dir(fmt::format("/proc/{}/fd", pid))) {
+  for (const std::string& name : list_dir_or_empty(fmt::format("/proc/{}/fd", pid))) {
     const int64_t number = parse_int(name).value_or(0);
     if (number <= STDERR_FILENO) continue;
     Fd socket(static_cast<int>(::syscall(SYS_pidfd_getfd, pidfd.get(), number, 0)));

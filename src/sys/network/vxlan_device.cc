@@ -61,7 +61,7 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
 }
 
 Result<> remove_vxlan_devices(const std::string& namespaces_dir, Underlay underlay) {
-  for (const std::string& name : list_dir(namespaces_dir)) {
+  for (const std::string& name : list_dir_or_empty(namespaces_dir)) {
     // These are the sandboxes of overlays, the routing mesh and the path prober. The other namespaces belong
     // to containers, which may have VXLAN devices of their own.
     if (!name.starts_with("ov-") && name != "ingress" && name != "probes") continue;

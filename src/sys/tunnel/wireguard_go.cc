@@ -83,7 +83,7 @@ Task<Result<>> WireguardGo::create() {
 // socket's peer credentials would name its parent, which has exited. It blocks.
 static std::optional<int> find_process(const std::string& device) {
   const std::string command_line_end = std::string("/") + kProgram + '\0' + device + '\0';
-  for (const std::string& name : list_dir("/proc")) {
+  for (const std::string& name : list_dir_or_empty("/proc")) {
     const auto pid = parse_int(name);
     const std::string proc = "/proc/" + name;
     std::error_code ignored;

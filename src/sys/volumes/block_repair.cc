@@ -54,7 +54,7 @@ Result<> write_block_unnoticed(const Fd& file, int64_t offset, const std::string
 
 Result<std::vector<BlockRepair>> BlockRepair::prepare(const SnapshotStore& store, const std::string& data_dir,
                                                       const std::string& repairs_dir) {
-  std::vector<std::string> inodes = list_dir(repairs_dir);
+  std::vector<std::string> inodes = list_dir_or_empty(repairs_dir);
   // A sandboxed process has written the directory, so it could lead anywhere.
   std::erase_if(inodes,
                 [](const std::string& name) { return name.find_first_not_of("0123456789") != name.npos; });
@@ -62,7 +62,7 @@ Result<std::vector<BlockRepair>> BlockRepair::prepare(const SnapshotStore& store
   std::vector<BlockRepair> repairs;
   if (inodes.empty()) return repairs;
   TRYV(open_for_repair(repairs_dir, O_RDONLY | O_DIRECTORY));
-  const std::vector<std::string> generations = list_dir(store.clones_dir());
+  const std::vector<std::string> generations = list_dir_or_empty(store.clones_dir());
   for (const std::string& inode : inodes) {
     TRY(Fd recovered, open_for_repair(repairs_dir + "/" + inode, O_RDONLY));
     repairs.push_back(BlockRepair(repairs_dir + "/" + inode, std::move(recovered)));

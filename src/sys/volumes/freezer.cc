@@ -52,7 +52,7 @@ void Freezer::thaw() const {
 static void kill_tree(const std::string& dir) {
   for (const auto& line : split(read_file(dir + "/cgroup.procs").value_or(""), '\n'))
     if (const int64_t pid = parse_int(line).value_or(0); pid > 0) ::kill(static_cast<pid_t>(pid), SIGKILL);
-  for (const auto& name : list_dir(dir))
+  for (const auto& name : list_dir_or_empty(dir))
     if (exists(dir + "/" + name + "/cgroup.procs")) kill_tree(dir + "/" + name);
 }
 

@@ -44,7 +44,7 @@ Error LinuxVolumePool::explain_full_pool(Error error) const {
 // Removes the unfinished volumes and staged directories that an earlier daemon left behind. What cannot be
 // removed only takes space, until the next daemon tries again.
 void LinuxVolumePool::remove_leftovers() const {
-  for (const auto& name : list_dir(file_system_.root()))
+  for (const auto& name : list_dir_or_empty(file_system_.root()))
     (void)remove_tree(name.starts_with(kUnfinishedPrefix) ? dir(name) : staged_path(name));
 }
 

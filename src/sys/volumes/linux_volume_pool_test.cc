@@ -42,7 +42,7 @@ TEST_CASE("pool: it exists only while it has volumes, and survives restarts and 
   };
   PoolDaemon(dir.path, dir.path).run([&](PoolDaemon& d) -> Task<void> {
     CHECK(co_await d.pool.list() == std::vector<std::string>{});
-    CHECK(list_dir(dir.path).empty());
+    CHECK(list_dir_or_empty(dir.path).empty());
     CHECK(co_await d.pool.create("v"));
     CHECK(write_file(d.path("f"), "data"));
     CHECK_FALSE(co_await d.pool.create("../w"));
@@ -61,7 +61,7 @@ TEST_CASE("pool: it exists only while it has volumes, and survives restarts and 
   PoolDaemon(dir.path, dir.path).run([&](PoolDaemon& d) -> Task<void> {
     co_await check_data(d);
     CHECK(co_await d.pool.remove("v"));
-    CHECK(list_dir(dir.path).empty());
+    CHECK(list_dir_or_empty(dir.path).empty());
   });
 }
 
@@ -97,7 +97,7 @@ TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a 
         CHECK(co_await d.pool.create("v"));
         CHECK(d.pool.status().fallback_reason.contains(cause));
         CHECK((co_await d.snapshot()).error().is(kSnapshotsUnsupported));
-        CHECK(list_dir(dir.path + "/pool") == std::vector<std::string>{"fallback", "volumes"});
+        CHECK(list_dir_or_empty(dir.path + "/pool") == std::vector<std::string>{"fallback", "volumes"});
         if (daemon == 1) CHECK(co_await d.pool.remove("v"));
       });
   };

@@ -107,7 +107,7 @@ Task<Result<>> PoolFileSystem::open_locked() {
     co_return Result<>{};
   }
   // Without an image or volumes, there is no pool yet, and create() chooses its storage.
-  if (list_dir(root_).empty()) co_return Result<>{};
+  if (list_dir_or_empty(root_).empty()) co_return Result<>{};
   kind_ = has_reflinks(root_) ? PoolKind::kDataRoot : PoolKind::kDirectories;
   if (kind_ == PoolKind::kDirectories)
     fallback_reason_ = read_file(dir_ + "/fallback").value_or("the data root has no reflinks");

@@ -46,7 +46,7 @@ struct LoopDevice {
 static std::optional<LoopDevice> find_attached(const Fd& file) {
   struct stat info{};
   if (::fstat(file.get(), &info) != 0) return std::nullopt;
-  for (const auto& name : list_dir("/sys/block")) {
+  for (const auto& name : list_dir_or_empty("/sys/block")) {
     if (!exists("/sys/block/" + name + "/loop")) continue;
     LoopDevice device{"/dev/" + name, {}};
     device.fd = Fd(::open(device.path.c_str(), O_RDONLY | O_CLOEXEC));

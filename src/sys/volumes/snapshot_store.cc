@@ -32,7 +32,7 @@ Result<> SnapshotStore::create_directories() const {
 }
 
 std::vector<std::string> SnapshotStore::list() const {
-  std::vector<std::string> names = list_dir(manifests_dir_);
+  std::vector<std::string> names = list_dir_or_empty(manifests_dir_);
   std::erase_if(names, [](const std::string& name) { return name.starts_with('.'); });
   return names;
 }
@@ -117,8 +117,8 @@ Result<> SnapshotStore::remove(const std::vector<std::string>& names) const {
   for (const auto& name : names) TRYV(remove_tree(tree(name).manifest_path));
   TRYV(sync_directory(manifests_dir_));
   TRY(const auto referenced, hash_referenced_clones());
-  for (const auto& generation : list_dir(clones_dir_)) {
-    for (const auto& name : list_dir(clones_dir_ + "/" + generation)) {
+  for (const auto& generation : list_dir_or_empty(clones_dir_)) {
+    for (const auto& name : list_dir_or_empty(clones_dir_ + "/" + generation)) {
       const std::string path = generation + "/" + name;
       const std::string content = path.substr(
           0, path.size() - (path.ends_with(kChecksumFileSuffix) ? kChecksumFileSuffix.size() : 0));

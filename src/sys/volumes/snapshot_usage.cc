@@ -78,8 +78,8 @@ Result<SnapshotUsage> measure_snapshots(const SnapshotStore& store, const std::s
   TRY(const DiskRanges live, list_live_ranges(data_dir));
   DiskRanges held;
   std::unordered_map<std::string, int64_t> bytes_by_clone;  // Only of the clones that hold any.
-  for (const std::string& generation : list_dir(store.clones_dir())) {
-    for (const std::string& name : list_dir(store.clones_dir() + "/" + generation)) {
+  for (const std::string& generation : list_dir_or_empty(store.clones_dir())) {
+    for (const std::string& name : list_dir_or_empty(store.clones_dir() + "/" + generation)) {
       const std::string content = generation + "/" + name;
       const Fd clone(::open((store.clones_dir() + "/" + content).c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
       if (!clone) continue;  // Its snapshot has just been removed.

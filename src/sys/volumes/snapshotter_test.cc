@@ -211,7 +211,7 @@ TEST_CASE("snapshots: they are consistent while a process writes and swaps a dir
       CHECK(too_slow.error().is(kPauseTooLong));
       CHECK(too_slow.error().message.contains("set max-pause="));
       CHECK(writer.freezer.is_thawed());
-      CHECK(list_dir(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
+      CHECK(list_dir_or_empty(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
     });
   }
 }

@@ -16,7 +16,7 @@ static Result<std::string> read_pem(const std::string& path) {
 // Appends the CA certificates in a certs.d directory, which are its *.crt files.
 static Result<> add_cas(const std::string& dir, std::string& cas) {
   if (dir.empty()) return {};
-  for (const auto& name : list_dir(dir)) {
+  for (const auto& name : list_dir_or_empty(dir)) {
     if (!name.ends_with(".crt")) continue;
     TRY(const std::string pem, read_pem(dir + "/" + name));
     cas += pem;
@@ -28,7 +28,7 @@ static Result<> add_cas(const std::string& dir, std::string& cas) {
 // such file lacks its counterpart.
 static Result<> add_client_certificate(const std::string& dir, Certificates& certificates) {
   if (dir.empty()) return {};
-  for (const auto& name : list_dir(dir)) {
+  for (const auto& name : list_dir_or_empty(dir)) {
     const std::string stem = name.substr(0, name.rfind('.'));
     if (name.ends_with(".key") && !exists(dir + "/" + stem + ".cert"))
       return fail(Code::kInvalid, "missing client certificate " + stem + ".cert for key " + name);

@@ -164,7 +164,7 @@ Result<std::string> Sender::send_snapshot(TreeVersion& base, TreeVersion& target
 // which the next pass can use as its base.
 Result<std::string> Sender::send_live_directory(TreeVersion& base, TreeVersion& target, time_t scan_start) {
   // The base stays, because the receiver keeps its version if this pass fails.
-  for (const std::string& name : list_dir(state_dir_))
+  for (const std::string& name : list_dir_or_empty(state_dir_))
     if (name.starts_with(kSentPrefix) && state_dir_ + "/" + name != sent_path(base.id()))
       TRYV(remove_tree(state_dir_ + "/" + name));
 

@@ -101,7 +101,7 @@ void check_nothing_left(Machine& machine, const Daemon& daemon) {
     if (key.first == "container" || (key.first == "volume" && key.second != kDeviceVolume))
       machine.violate("leaked: the row of " + key.first + " " + key.second);
   for (const auto& dir : {kContainersDir, kVolumesDir})
-    for (const auto& name : machine.files.list_dir(dir))
+    for (const auto& name : machine.files.list_dir_or_empty(dir))
       if (name != kDeviceVolume) machine.violate("leaked: " + dir + "/" + name);
   for (const auto& [id, exit_code] : machine.exit_files) machine.violate("leaked: the exit file of " + id);
 }

@@ -19,7 +19,8 @@ Daemon::Daemon(Machine& machine, uint64_t crash_at)
       images(loop, layers, db, events, settings().boot_id),
       networks(loop, entropy, kernel, db, events,
                {.namespaces = "/run/netns", .host_resolver = [] { return HostResolver{}; }}),
-      volumes(loop, entropy, db, events, layers, machine.files, kVolumesDir, {}, nullptr),
+      shares(loop, machine.files),
+      volumes(loop, entropy, db, events, layers, machine.files, shares, kVolumesDir, {}, nullptr),
       containers({loop, entropy, runtime, machine.files, layers, rootfs_files, db, events, images, networks,
                   volumes},
                  settings()) {

@@ -2,6 +2,7 @@
 // I/O.
 #pragma once
 #include "engine/containers/containers.h"
+#include "io/shares.h"
 #include "sim/engine/kernel_network.h"
 #include "sim/engine/runtime.h"
 
@@ -32,6 +33,7 @@ class Daemon {
   Events events;
   Images images;
   Networks networks;
+  Shares shares;
   Volumes volumes;
   Containers containers;
 

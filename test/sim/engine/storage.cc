@@ -60,13 +60,13 @@ Task<Result<>> SimLayers::mount(std::string target) {
 
 Task<Result<>> SimLayers::unmount_rootfs(std::string dir) {
   if (!machine_.mounts.contains(dir)) co_return Result<>{};
-  CO_TRYV(co_await unmount_device(dir));
+  CO_TRYV(co_await unmount_device(dir, std::nullopt));
   if (const std::string id = dir.substr(kContainersDir.size() + 1, 64); machine_.pid_of(id))
     machine_.violate("container " + id + " has lost its root file system");
   co_return Result<>{};
 }
 
-Task<Result<>> SimLayers::unmount_device(std::string target) {
+Task<Result<>> SimLayers::unmount_device(std::string target, std::optional<Duration>) {
   CO_TRYV(co_await io_.slow_call("unmount", target));
   machine_.mounts.erase(target);
   co_return Result<>{};

@@ -47,7 +47,7 @@ class SimLayers final : public LayerStore {
   Task<Result<>> mount_device(std::string, std::string, std::string, std::string target) override {
     return mount(target);
   }
-  Task<Result<>> unmount_device(std::string target) override;
+  Task<Result<>> unmount_device(std::string target, std::optional<Duration>) override;
   Result<> mount_shm(const std::string& dir, int64_t, IdMapping) override;
   void detach_mounts(const std::string& dir) override { (void)unmount(dir); }
   Result<> unmount(const std::string& target) override;

@@ -53,7 +53,7 @@ class SymlinkResolver {
       resolved_.insert(join_path(dir, component + (remaining.empty() ? "" : "/" + join(remaining, "/"))));
       return;
     }
-    for (const auto& name : list_dir(root_ + "/" + dir))
+    for (const auto& name : list_dir_or_empty(root_ + "/" + dir))
       if (match_component(component, name).value_or(false)) resolve_entry(dir, name, remaining, link_count);
   }
 
@@ -101,7 +101,7 @@ class DirectoryWalker {
   // Lists `dir`, which is relative to the root. It also enters an excluded directory if a "!" pattern may
   // include something in it.
   Result<> walk(const std::string& dir) {
-    for (const auto& name : list_dir(root_ + "/" + dir)) {
+    for (const auto& name : list_dir_or_empty(root_ + "/" + dir)) {
       const std::string path = dir.empty() ? name : dir + "/" + name, file = root_ + "/" + path;
       struct stat info{};
       if (::lstat(file.c_str(), &info) != 0) {
