@@ -80,12 +80,17 @@ void Agent::start() {
   scope_.spawn(tables_.run());
 }
 
-void Agent::shutdown(bool containers_keep_running) {
-  announce_restart_ = containers_keep_running && connected_ && worker_.has_running_containers();
+void Agent::shutdown(bool is_daemon_stopping) {
+  final_message_.reset();
+  if (is_daemon_stopping && connected_) {
+    AgentMessage& message = final_message_.emplace();
+    message.containers_keep_running = worker_.has_running_containers();
+    message.is_shutting_down = !message.containers_keep_running;
+  }
   stop_.cancel();
   subscriptions_.clear();
-  // To announce a restart, close_session() needs the stream for its final message.
-  if (stream_ && !announce_restart_) stream_->cancel();
+  // close_session() needs the stream for the final message.
+  if (stream_ && !final_message_) stream_->cancel();
   deps_.executor.interrupt();
 }
 
@@ -342,10 +347,8 @@ Duration Agent::time_to_next_heartbeat(uint32_t scale) const {
 
 // If only the daemon is stopping, this first reports to the leader that the containers keep running.
 Task<void> Agent::close_session(Session& session) {
-  if (announce_restart_ && !session.ended) {
-    AgentMessage last;
-    last.containers_keep_running = true;
-    if (co_await session.stream.write(encode(last))) {
+  if (final_message_ && !session.ended) {
+    if (co_await session.stream.write(encode(*final_message_))) {
       // Wait for the leader to end the stream, because cancelling it would discard the message.
       session.stream.finish();
       (void)co_await wake_.wait_until(deps_.loop, [&] { return session.ended; }, kFinalMessageTimeout);

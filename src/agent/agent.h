@@ -48,8 +48,8 @@ class Agent {
   explicit Agent(Deps deps);
 
   void start();
-  // If `containers_keep_running` is set, the agent reports to the leader that only the daemon is stopping.
-  void shutdown(bool containers_keep_running = false);
+  // If `is_daemon_stopping` is set, the agent tells the leader so, and whether any tasks outlive the daemon.
+  void shutdown(bool is_daemon_stopping = false);
   Task<void> join();
 
   // Applies saved tables until a manager responds. The node also calls it after a missed switch to WireGuard,
@@ -111,8 +111,8 @@ class Agent {
   bool reports_usage_ = false;  // Heartbeats carry usage for the autoscaler, so they must not slow down.
   Event wake_;
 
-  std::vector<Subscription> subscriptions_;  // From start() until shutdown().
-  bool announce_restart_ = false;            // The final message reports that the containers keep running.
+  std::vector<Subscription> subscriptions_;    // From start() until shutdown().
+  std::optional<AgentMessage> final_message_;  // Set by shutdown() if the leader is to be told.
   Scope scope_;
 };
 

@@ -52,6 +52,7 @@ void fields(A& a, AgentMessage& m) {
   }
   // These two keys differ from the field names, and are fixed by the wire format.
   a.opt("RunsOn", m.containers_keep_running);
+  a.opt("ShuttingDown", m.is_shutting_down);
   a.opt("Calms", m.supports_scaling);
   rows_field<UsageRow>(a, "Usage", m.usage);
   a.opt("Paths", m.paths);

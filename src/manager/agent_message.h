@@ -49,6 +49,7 @@ struct AgentMessage {
   uint64_t ack = 0;  // The index of the tables that the node has applied; 0 if it reports none.
   std::string data_address;
   bool containers_keep_running = false;  // In the final message: only the daemon is stopping.
+  bool is_shutting_down = false;         // In the final message: no task runs, as before a reboot.
   bool supports_scaling = false;         // In the hello: the agent follows the heartbeat scale.
   std::vector<std::pair<std::string, TaskUsage>> usage = {};  // For autoscaled tasks.
   std::string address_error = {};             // In the hello: why other nodes cannot reach this one.

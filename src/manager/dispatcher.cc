@@ -187,6 +187,7 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   deps_.nodes.on_heartbeat(node_id, now);
   // An agent sets this in its last message if only its daemon is stopping.
   if (message.containers_keep_running) deps_.nodes.on_restarting(node_id);
+  if (message.is_shutting_down) deps_.nodes.on_shutdown(node_id);
 
   // An agent reconnects when the leader is silent, so the leader responds even without an update. Responding
   // to a received message costs less than sending on a timer.

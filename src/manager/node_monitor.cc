@@ -24,6 +24,7 @@ void NodeMonitor::begin_term(MonoTime now) {
 // The next leader tracks these nodes itself.
 void NodeMonitor::end_term() {
   restarting_.clear();
+  shut_down_.clear();
   departed_.clear();
   boot_grace_until_.clear();
   pending_.is_outage_ending = false;
@@ -41,6 +42,7 @@ void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, M
   pending_.hellos[node_id] = std::move(hello);
   if (const Node* node = store_.node(node_id); node && node->state == NodeState::kDown) on_outage_ending();
   restarting_.erase(node_id);
+  shut_down_.erase(node_id);
   departed_.erase(node_id);
 }
 
@@ -203,16 +205,17 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
   update_boot_grace(node, now);
 }
 
-// Sets `is_in_boot_grace`, which makes the tasks that need the node's local volumes wait for it to boot.
+// Sets `is_in_boot_grace`, which makes the tasks that prefer the node for its data wait for it to boot.
 // The deadline is not stored, because the wall clock of a machine without an RTC jumps soon after it boots. A
 // new leader therefore starts the period again.
 void NodeMonitor::update_boot_grace(Node& node, MonoTime now) {
   const std::string& id = node.meta.id;
-  if (pending_.is_outage_ending || node.is_in_boot_grace) boot_grace_until_.try_emplace(id, now + kBootGrace);
+  const bool is_expected = node.is_in_boot_grace || shut_down_.contains(id) ||
+                           (pending_.is_outage_ending && !node.local_volumes.empty());
+  if (is_expected) boot_grace_until_.try_emplace(id, now + kBootGrace);
   const auto deadline = boot_grace_until_.find(id);
-  node.is_in_boot_grace = node.state == NodeState::kDown && !node.local_volumes.empty() &&
-                          !departed_.contains(id) && deadline != boot_grace_until_.end() &&
-                          now < deadline->second;
+  node.is_in_boot_grace = node.state == NodeState::kDown && !departed_.contains(id) &&
+                          deadline != boot_grace_until_.end() && now < deadline->second;
 }
 
 // Compares the fields that the monitor maintains.
@@ -233,6 +236,7 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
     if (!stored) {
       disconnected_since_.erase(id);
       boot_grace_until_.erase(id);
+      shut_down_.erase(id);
       pending_.hellos.erase(id);
       continue;
     }

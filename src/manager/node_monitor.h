@@ -53,6 +53,9 @@ class NodeMonitor {
   // The node's daemon is shutting down gracefully, and its containers keep running. The node gets a
   // Node::restart_grace_until, which delays the replacement of its singleton tasks.
   void on_restarting(const std::string& node_id) { restarting_.insert(node_id); }
+  // The node's daemon is shutting down gracefully without running tasks, as before a reboot. Once the node is
+  // down, it is expected for kBootGrace.
+  void on_shutdown(const std::string& node_id) { shut_down_.insert(node_id); }
   // The node has left the swarm and runs no more tasks.
   void on_left(const std::string& node_id);
   // Call this after each write or removal of a node, so that add_changes() checks it again.
@@ -94,6 +97,7 @@ class NodeMonitor {
   std::map<std::string, MonoTime> disconnected_since_;
   std::map<std::string, MonoTime> boot_grace_until_;  // An expired entry stays until its node connects.
   std::set<std::string> restarting_;
+  std::set<std::string> shut_down_;
   std::set<std::string> departed_;
   MonoTime term_start_;
   MonoTime last_timeout_scan_;

@@ -105,6 +105,13 @@ TEST_CASE("node monitor: a node with local volumes is expected for a while after
     f.after(0s);
     CHECK(!f.after(kLeaderGrace).is_in_boot_grace);
   }
+  SUBCASE("it has announced its shutdown, and may have only bind mounts") {
+    f.store.nodes.at("a").local_volumes.clear();
+    f.monitor.on_shutdown("a");
+    f.after(0s);
+    CHECK(f.after(kLeaderGrace).is_in_boot_grace);
+    CHECK(!f.after(NodeMonitor::kBootGrace).is_in_boot_grace);
+  }
   SUBCASE("it stays away") {
     f.monitor.on_outage_ending();
     f.after(0s);

@@ -90,8 +90,8 @@ struct Node {
   // The public IP addresses at which other nodes have reached this manager behind NAT, the newest first.
   std::vector<std::string> public_addresses;
   std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
-  // Set for a few minutes if the node is still down after an outage from which other nodes have returned.
-  // Meanwhile, the tasks that need its local volumes wait for it.
+  // Set for a few minutes if the node is down after it has announced its shutdown, or after an outage from
+  // which other nodes have returned. Meanwhile, even the tasks that only prefer this node wait for it.
   bool is_in_boot_grace = false;
   DownCause down_cause = DownCause::kNone;  // `message` is its text
 };
@@ -424,6 +424,7 @@ struct ClusterTask {
   bool reports_requests = false;  // the agent also counts the task's requests
   // The number of consecutive early failures in the slot before this task. It determines the restart backoff.
   uint64_t failures = 0;
+  std::vector<std::string> failed_nodes;  // the IDs of the nodes of those failures, the latest first
   // Set by the scheduler if the task's local volumes were last used on another node. The API shows it.
   std::string volume_warning;
   std::vector<TaskVolume> volumes;  // assigned by the scheduler

@@ -522,6 +522,7 @@ void fields(A& a, ClusterTask& t) {
   a.opt("Measured", t.reports_usage);
   a.opt("Counted", t.reports_requests);
   a.opt("Failures", t.failures);
+  a.opt("FailedNodes", t.failed_nodes);
   a.opt("VolumeWarning", t.volume_warning);
   a.opt("Volumes", t.volumes);
 }

@@ -50,7 +50,7 @@ void AgentHost::create(std::optional<Assignments> saved, VolumeSwarm volume_swar
 }
 
 void AgentHost::shutdown() {
-  if (agent_) agent_->shutdown(/*containers_keep_running=*/true);
+  if (agent_) agent_->shutdown(/*is_daemon_stopping=*/true);
 }
 
 Task<void> AgentHost::stop() {

@@ -184,6 +184,11 @@ static std::optional<ReportedVolumes> reported_volumes_of(const ReportedFacts* f
                          [facts](const std::string& name) { return facts->nodes_with_volume(name); }};
 }
 
+static bool reports_full_disk(const ReportedFacts* facts, const std::string& node_id) {
+  const NodeFacts* reported = facts->of(node_id);
+  return reported && reported->has_full_disk;
+}
+
 Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) {
   process_writes();
   if (std::exchange(needs_full_pass_, false) || now < last_pass_time_) enqueue_all();
@@ -202,6 +207,7 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   {
     Draft draft(store_, inventory_, wait_conditions_, now, entropy);
     draft.reported_volumes = reports;
+    if (agents.facts) draft.has_full_disk = std::bind_front(reports_full_disk, agents.facts);
     for (const auto& id : queue_) draft.add_subject(id);
     if (agents.volumes) reconcile_volumes(draft, *agents.volumes);
     orchestrate(draft, agents);

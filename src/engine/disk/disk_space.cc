@@ -17,6 +17,11 @@ int DiskSpace::bytes_percent() const { return percent_used(used_bytes, available
 int DiskSpace::inodes_percent() const { return percent_used(used_inodes, available_inodes); }
 int DiskSpace::percent() const { return std::max(bytes_percent(), inodes_percent()); }
 
+bool DiskSpace::is_full() const {
+  constexpr int64_t kMinAvailableBytes = 256 << 20;
+  return (bytes_percent() >= 95 && available_bytes < kMinAvailableBytes) || inodes_percent() >= 99;
+}
+
 Result<DiskSpace> disk_space(const std::string& path) {
   struct statvfs s{};
   if (::statvfs(path.c_str(), &s) != 0) return fail(sys_error(errno, "statvfs", path));

@@ -18,6 +18,8 @@ struct DiskSpace {
   int inodes_percent() const;
   // The higher of the two. Image garbage collection compares it with the disk watermark.
   int percent() const;
+  // Whether an ordinary image or container is likely not to fit.
+  bool is_full() const;
 };
 
 // Measures the file system that holds `path`.

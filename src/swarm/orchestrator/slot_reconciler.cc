@@ -123,6 +123,17 @@ std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, cons
   return next;
 }
 
+// Adds the node of the failed task to those of its series. The task history is too short to show them.
+std::vector<std::string> with_failed_node(const ClusterTask& failed, uint64_t failures) {
+  constexpr size_t kMaxFailedNodes = 32;
+  if (failures == 0 || failed.slot == 0) return {};
+  std::vector<std::string> nodes = {failed.node_id};
+  if (failures == 1) return nodes;
+  for (const std::string& id : failed.failed_nodes)
+    if (id != failed.node_id && nodes.size() < kMaxFailedNodes) nodes.push_back(id);
+  return nodes;
+}
+
 // Prepares the successor of `last`, which has the current version. It inherits the verdict and the update
 // step. Returns nullopt if the restart policy gives up.
 std::optional<ClusterTask> next_task_of_version(const ServiceSlots& slots, const Slot& slot,
@@ -142,6 +153,7 @@ std::optional<ClusterTask> next_task_of_version(const ServiceSlots& slots, const
                                  task->status.time + clamped_duration(slots.service.spec.task.restart.delay));
   next.attempt = restart->attempt;
   next.failures = restart->failures;
+  next.failed_nodes = with_failed_node(last, next.failures);
   next.restarts = std::move(restart->restarts);
   return next;
 }

@@ -73,7 +73,8 @@ class Draft {
   Inventory& inventory;  // includes the draft's changes
   const WallTime now;
   Entropy& entropy;
-  std::optional<ReportedVolumes> reported_volumes;  // unset: unknown, and no report is expected
+  std::optional<ReportedVolumes> reported_volumes;                // unset: unknown, and no report is expected
+  std::function<bool(const std::string& node_id)> has_full_disk;  // unset: unknown
 
   const ClusterTask* task(const std::string& id) const;
   const Service* service(const std::string& id) const;

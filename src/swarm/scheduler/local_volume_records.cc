@@ -178,6 +178,11 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
   return location_of(store, *record);
 }
 
+bool is_given_up(const Node& node, const TaskSpec& spec) {
+  return node.spec.availability == Availability::kDrain || node.down_cause != DownCause::kNone ||
+         !satisfies_constraints(spec, node);
+}
+
 bool is_job_name(const Store& store, const std::string& service_name) {
   const auto& ids = store.indexes.services_by_name(service_name);
   return !ids.empty() && is_job(store.service(*ids.begin())->spec.mode);
@@ -224,18 +229,43 @@ const ClusterTask* find_last_writer(const Store& store, const Service& service) 
   return last;
 }
 
+// Whether the service went on with data that the node of this record already had.
+static bool had_own_copy(const LocalVolumeUse& use, const Node& node) {
+  return use.previous_hostname.empty() || std::ranges::count(use.left_on, node.meta.id) > 0;
+}
+
 std::vector<LeftData> find_left_data(const Store& store) {
   std::vector<LeftData> found;
   for (const auto& [id, node] : store.nodes)
     for (const LocalVolumeUse& use : node.local_volumes)
       for (const std::string& left : use.left_on) {
-        const bool has_own_copy = use.previous_hostname.empty() || std::ranges::count(use.left_on, id) > 0;
+        const bool has_own_copy = had_own_copy(use, node);
         // A copy that another service uses matters only to a service that had to go on without its data.
         const bool is_used = store.indexes.nodes_by_local_volume(use.volume).contains(left);
         if (store.node(left) && !(is_used && has_own_copy))
           found.push_back({use.volume, use.service, left, id, has_own_copy});
       }
   return found;
+}
+
+std::string describe_missing_data(const Store& store, const Service& service) {
+  if (service.spec.task.container.mounts.empty() ||
+      volume_affinity(store, service.spec) == VolumeAffinity::kNone)
+    return {};
+  const ClusterTask* task = find_last_writer(store, service);
+  if (!task || !should_run(*task)) return {};
+  for (const std::string& volume : local_volume_names(store, *task)) {
+    const auto record = find_record(store, volume, service.spec.name);
+    if (!record || !record->node || record->use->service != service.spec.name) continue;
+    const LocalVolumeUse& use = *record->use;
+    // A machine has a new node ID after a restore or another join, and may then use the very same volume.
+    if (had_own_copy(use, *record->node) || use.previous_hostname == display_name(*record->node)) continue;
+    // A removed node is not in `left_on`. Only the first task that has started without it has a warning.
+    const auto exists = [&store](const std::string& id) { return store.node(id) != nullptr; };
+    if (std::ranges::any_of(use.left_on, exists) || !task->volume_warning.empty())
+      return "it runs without the data of volume " + volume + ", which is on " + use.previous_hostname;
+  }
+  return {};
 }
 
 Command forget_left_data(const Store& store, const std::string& volume, const std::string& node_id,

@@ -18,11 +18,16 @@ struct VolumeLocation {
   bool has_rejoined = false;
   uint64_t record_index = 0;
   std::vector<std::string> left_on = {};  // the IDs of the nodes that are known to have another copy
+  bool is_borrowed = false;               // The task only follows another service that uses the volume there.
 };
 
 // Returns where the service last used the volume. If it never did, returns where any service last used it.
 std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
                                                 const std::string& service_name);
+
+// Whether a person has decided that such a task leaves the node, and with it any data there: the node is
+// drained, has left the swarm, was replaced by a restore, or does not satisfy the constraints.
+bool is_given_up(const Node& node, const TaskSpec& spec);
 
 // Whether the service of that name is a job. A job works on the data of other services, so its record only
 // stands in until one of them has its own.
@@ -55,6 +60,9 @@ struct LeftData {
   bool has_own_copy = false;
 };
 std::vector<LeftData> find_left_data(const Store& store);
+// Returns which data the service lacks if it has gone on with an empty volume, or an empty string. That ends
+// when it returns to the data, or a person dismisses it.
+std::string describe_missing_data(const Store& store, const Service& service);
 // Returns the writes that end the reports of a volume's left data on a node, or on all if `node_id` is empty.
 Command forget_left_data(const Store& store, const std::string& volume, const std::string& node_id,
                          WallTime now);

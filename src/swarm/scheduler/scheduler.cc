@@ -6,6 +6,7 @@
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/generic_resources.h"
+#include "swarm/scheduler/node_preferences.h"
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/placement_trial.h"
 #include "swarm/scheduler/schedulable_tasks.h"
@@ -155,14 +156,13 @@ class Scheduler {
     requirements_->no_node = {};
     const Node* node = choose_node(next);
     // The wait for a node that is only preferred ends by itself.
-    const bool requires_volumes = volume_affinity(draft_.base, service.spec) == VolumeAffinity::kRequired;
-    if (!node && next.node_id.empty() && !requires_volumes) node = choose_by_load(next);
+    Wait wait = node ? Wait{} : explain_binding_wait(next);
+    if (!node && next.node_id.empty() && !wait) node = choose_free_node(next);
     if (node) {
       task_counts.add(node->meta.id, task.slot);
       claim_node(next, *node);
       return next;
     }
-    Wait wait = requires_volumes ? explain_local_volume_wait(next) : Wait{};
     if (!wait) wait = explain_no_node(next);
     if (is_counted) task_counts.add(task.node_id, task.slot);
     return std::unexpected(std::move(wait));
@@ -324,6 +324,12 @@ class Scheduler {
     return location ? volumes.explain_wait(*location) : Wait{};
   }
 
+  Wait explain_binding_wait(const ClusterTask& task) {
+    const LocalVolumePlacement volumes = local_volumes_of(task);
+    const VolumeLocation* location = volumes.awaited_location();
+    return location && volumes.is_binding(*location) ? volumes.explain_wait(*location) : Wait{};
+  }
+
   // Keeps the task pending, and has the planner try again when a node changes or, if the task reserves
   // resources, when reservations change.
   void wait_for_node(ClusterTask task, const Wait& wait) {
@@ -392,8 +398,7 @@ class Scheduler {
     return task_counts_.try_emplace(service_id, draft_, service_id).first->second;
   }
 
-  // Returns the best node that passes all filters, or null. Nodes are ranked by recent failures, then by
-  // tasks of this service, then by all tasks, then by ID.
+  // Returns the best node that passes all filters, or null.
   const Node* choose_node(const ClusterTask& task) {
     if (!task.node_id.empty()) {  // a global or rebalanced task already has its node
       const Node* node = draft_.node(task.node_id);
@@ -403,26 +408,49 @@ class Scheduler {
     const LocalVolumePlacement volumes = local_volumes_of(task);
     if (volumes.awaited_location()) return nullptr;
     if (const Node* node = volumes.preferred_node()) return node;
-    return choose_by_load(task);
+    return choose_free_node(task);
   }
 
-  // Like choose_node(), for a task that is not tied to a node.
-  const Node* choose_by_load(const ClusterTask& task) {
+  // Like choose_node(), for a task that is not tied to a node. It adopts each preference that some node meets
+  // together with those adopted so far.
+  const Node* choose_free_node(const ClusterTask& task) {
+    std::vector<NodePreference> adopted;
+    const NodePreference is_wanted = [&adopted](const Node& node) {
+      return std::ranges::all_of(adopted, [&node](const NodePreference& prefers) { return prefers(node); });
+    };
+    const Node* best = choose_by_load(task, is_wanted);
+    if (!best) return nullptr;
+    for (NodePreference& preference : node_preferences(draft_, task)) {
+      adopted.push_back(std::move(preference));
+      const Node* node = adopted.back()(*best) ? best : choose_by_load(task, is_wanted);
+      if (node)
+        best = node;
+      else
+        adopted.pop_back();
+    }
+    return best;
+  }
+
+  // Ranks the wanted nodes by recent failures, then by tasks of this service, then by all tasks, then by ID.
+  const Node* choose_by_load(const ClusterTask& task, const NodePreference& is_wanted) {
     // The node that has prefetched the image wins, if it still qualifies.
-    if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node)) return node;
-    if (!task.spec.placement.spread.empty()) return choose_by_preferences(task);
-    const Node* unused = choose_unused_node(task);
-    return unused ? unused : choose_used_node(task);
+    if (const Node* node = draft_.node(task.next_node);
+        node && is_wanted(*node) && !failed_filter(task, *node))
+      return node;
+    if (!task.spec.placement.spread.empty()) return choose_by_spread(task, is_wanted);
+    const Node* unused = choose_unused_node(task, is_wanted);
+    return unused ? unused : choose_used_node(task, is_wanted);
   }
 
   // Returns the least loaded node that passes the filters and has no tasks or repeated failures of the
   // service, or null. Such a node outranks all others, and the inventory has the nodes in order of their
   // load.
-  const Node* choose_unused_node(const ClusterTask& task) {
+  const Node* choose_unused_node(const ClusterTask& task, const NodePreference& is_wanted) {
     const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
       if (requirements_->ineligible.contains(id) || task_counts.has_history_on(id)) continue;
       const Node* node = draft_.node(id);
+      if (node && !is_wanted(*node)) continue;
       const auto filter = node ? failed_filter(task, *node) : SchedulingFilter::kAvailability;
       if (!filter) return node;
       // The filters up to the device offer do not depend on the node's load, so their result can be cached.
@@ -432,13 +460,13 @@ class Scheduler {
   }
 
   // Returns the best node among those that have tasks or repeated failures of the service, or null.
-  const Node* choose_used_node(const ClusterTask& task) {
+  const Node* choose_used_node(const ClusterTask& task, const NodePreference& is_wanted) {
     const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     const Node* best = nullptr;
     std::tuple<size_t, size_t, size_t, std::string> best_rank;
     task_counts.for_each_node_with_history([&](const std::string& id) {
       const Node* node = draft_.node(id);
-      if (!node) return;
+      if (!node || !is_wanted(*node)) return;
       std::tuple rank(task_counts.failures_on(id), task_counts.tasks_on(id),
                       draft_.inventory.task_count_on(id), id);
       if ((best && rank >= best_rank) || failed_filter(task, *node)) return;
@@ -459,9 +487,9 @@ class Scheduler {
     return it->second;
   }
 
-  // Ranks nodes like choose_node(), but compares the service's task counts in the spread branches directly
+  // Ranks nodes like choose_by_load(), but compares the service's task counts in the spread branches directly
   // after the failures. A branch is a group of nodes with the same value for a placement preference.
-  const Node* choose_by_preferences(const ClusterTask& task) {
+  const Node* choose_by_spread(const ClusterTask& task, const NodePreference& is_wanted) {
     const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);
     const SpreadTree::Leaf* best = nullptr;
@@ -476,7 +504,8 @@ class Scheduler {
       return draft_.inventory.task_count_on(id) < draft_.inventory.task_count_on(other);
     };
     for (const auto& [id, leaf] : tree.leaves())
-      if ((!best || is_better(id, leaf)) && !failed_filter(task, *leaf.node)) best = &leaf;
+      if ((!best || is_better(id, leaf)) && is_wanted(*leaf.node) && !failed_filter(task, *leaf.node))
+        best = &leaf;
     return best ? best->node : nullptr;
   }
 

@@ -4,8 +4,6 @@
 
 namespace panal {
 
-// A node is avoided once this many tasks of a service have failed on it within the window.
-static constexpr size_t kFailuresToAvoidNode = 5;
 static constexpr Duration kNodeFailureWindow = 5min;
 
 ServiceTaskCounts::ServiceTaskCounts(const Draft& draft, const std::string& service_id) {

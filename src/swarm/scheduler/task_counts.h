@@ -5,6 +5,9 @@
 
 namespace panal {
 
+// A node is avoided after this many failures, either of one slot in a row or of a service within minutes.
+inline constexpr uint64_t kFailuresToAvoidNode = 5;
+
 // The tasks and the recent failures of one service, by node.
 class ServiceTaskCounts {
  public:

@@ -7,9 +7,11 @@
 #include <tuple>
 
 #include "base/text.h"
+#include "swarm/scheduler/node_preferences.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/scheduler/shared_volumes.h"
+#include "swarm/scheduler/task_counts.h"
 #include "swarm/spec/feature_gates.h"
-#include "swarm/spec/task_template.h"
 
 namespace panal {
 
@@ -73,16 +75,42 @@ static bool is_writable_bind_mount(const Mount& mount) {
   return mount.type == "bind" && !mount.read_only && std::ranges::none_of(kSystemPaths, contains_source);
 }
 
-// Returns where an earlier task of the service could write to one of this task's bind mounts.
+// Returns where an earlier task of the service could write to one of this task's bind mounts, unless
+// the tasks since then have all failed to start, as they do if the directory is gone.
 static std::optional<VolumeLocation> find_bind_mount_data(const Store& store, const Service& service,
                                                           const ClusterTask& task) {
   for (const Mount& mount : task.spec.container.mounts) {
     const ClusterTask* last = is_writable_bind_mount(mount) ? find_last_writer(store, service) : nullptr;
-    const Node* node = last ? store.node(last->node_id) : nullptr;
+    const bool is_recent = last && task.failures <= last->failures + kFailuresToAvoidNode;
+    const Node* node = is_recent ? store.node(last->node_id) : nullptr;
     if (node && std::ranges::count(last->spec.container.mounts, mount.source, &Mount::source) > 0)
       return VolumeLocation{mount.source, display_name(*node), service.spec.name, node};
   }
   return std::nullopt;
+}
+
+// Returns where another single replica is starting with the volume. It has no record until it is healthy.
+static std::optional<VolumeLocation> find_starting_sharer(const Draft& draft, const ClusterTask& task,
+                                                          const std::string& volume) {
+  if (keeps_failing(task)) return std::nullopt;
+  for (const Service* other : find_volume_sharers(draft.base, volume, task.service_name)) {
+    if (volume_affinity(draft.base, other->spec) == VolumeAffinity::kNone) continue;
+    if (const Node* node = find_active_node(draft, *other))
+      return VolumeLocation{volume, display_name(*node), other->spec.name, node};
+  }
+  return std::nullopt;
+}
+
+// Returns where the task's own service, or else another one, has the volume's data.
+static std::optional<VolumeLocation> locate_volume(const Draft& draft, const ClusterTask& task,
+                                                   const std::string& volume) {
+  const Store& store = draft.base;
+  auto location = find_local_volume(store, volume, task.service_name);
+  if (!location) location = find_starting_sharer(draft, task, volume);
+  if (!location || is_separate_volume(store, *location, task)) return std::nullopt;
+  location->is_borrowed =
+      location->service != task.service_name && !store.indexes.services_by_name(location->service).empty();
+  return location;
 }
 
 LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask& task, Filter failed_filter)
@@ -97,12 +125,11 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     const auto has_mounted = [&](const std::string& id) {
       return was_assigned_with_volume(draft.base, draft.task(id), volume);
     };
-    auto location = find_local_volume(draft.base, volume, service->spec.name);
-    if (location && is_separate_volume(draft.base, *location, task)) location.reset();
+    auto location = locate_volume(draft, task, volume);
     // The task history may be incomplete, so the age of the record counts, too.
     const bool has_own_record = location && location->service == service->spec.name &&
                                 location->record_index >= service->meta.create_index;
-    const bool is_first_use = draft.reported_volumes && !has_own_record &&
+    const bool is_first_use = draft.reported_volumes && !has_own_record && task.failures == 0 &&
                               std::ranges::none_of(draft.tasks_of(task.service_id), has_mounted);
     if (is_first_use) first_uses.insert(volume);
     if (!location) {
@@ -264,15 +291,23 @@ bool LocalVolumePlacement::is_about_to_have_room(const Node& node) const {
   });
 }
 
-// With kRequired, the task waits until all its volumes are on one eligible node. With kPreferred, it waits
-// only for a node that will soon accept it.
+bool LocalVolumePlacement::is_binding(const VolumeLocation& location) const {
+  if (affinity_ != VolumeAffinity::kDefault) return affinity_ == VolumeAffinity::kRequired;
+  if (!location.node || is_given_up(*location.node, task_.spec)) return false;
+  // Two services that do not fit on one node would wait for each other forever.
+  return !location.is_borrowed || !is_schedulable(*location.node);
+}
+
+// With kRequired, the task waits until all its volumes are on one eligible node. Otherwise, the first
+// location decides that is eligible, binding, or about to accept the task.
 const VolumeLocation* LocalVolumePlacement::awaited_location() const {
   for (const VolumeLocation& location : locations_) {
     if (affinity_ == VolumeAffinity::kRequired) {
       if (!is_eligible(location) || location.node != locations_.front().node) return &location;
     } else if (is_eligible(location)) {
       return nullptr;
-    } else if (location.node && (is_returning(*location.node) || is_about_to_have_room(*location.node))) {
+    } else if (is_binding(location) ||
+               (location.node && (is_returning(*location.node) || is_about_to_have_room(*location.node)))) {
       return &location;
     }
   }
@@ -305,6 +340,8 @@ Wait LocalVolumePlacement::explain_wait(const VolumeLocation& location) const {
       fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, obstacle);
   if (affinity_ == VolumeAffinity::kRequired)
     wait.message += fmt::format(" ({}=required)", kVolumeAffinityLabel);
+  else if (is_binding(location) && !is_schedulable(*location.node))
+    wait.message += " (to start without the data, drain that node)";
   return wait;
 }
 
@@ -381,24 +418,6 @@ void FoundVolumeRecorder::record(Draft& draft, const LocalVolumePlacement& volum
 
 Node& FoundVolumeRecorder::edit_node(const Node& node) {
   return written_nodes_.try_emplace(node.meta.id, node).first->second;
-}
-
-// Whether more than one node could run the task.
-static bool has_several_nodes(const Store& store, const TaskSpec& spec) {
-  size_t count = 0;
-  return std::ranges::any_of(
-      store.nodes, [&](const auto& entry) { return satisfies_placement(spec, entry.second) && ++count > 1; });
-}
-
-std::string local_volume_warning(const Store& store, const ServiceSpec& spec) {
-  if (is_job(spec.mode) || volume_affinity(store, spec) != VolumeAffinity::kPreferred) return {};
-  const auto volumes = local_volume_names(store, make_sample_task(spec));
-  if (volumes.empty() || !has_several_nodes(store, spec.task)) return {};
-  return fmt::format(
-      "service {} keeps {} {} on one node, and starts without the data elsewhere if that node is drained or "
-      "fails: use the volume driver panal to move the data, or the service label {}=required to wait for the "
-      "node",
-      spec.name, volumes.size() == 1 ? "volume" : "volumes", join(volumes, ", "), kVolumeAffinityLabel);
 }
 
 }  // namespace panal

@@ -1,5 +1,6 @@
 // Decides how the `local` volumes of a task affect its placement: which node it prefers, whether it waits for
 // that node, and what the user is told if it starts without its data. It does no I/O.
+// By default, it starts without its data only if a person has given up the node that has it.
 //
 // A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
 // that node for the task. It comes from a record, or else it is "found": a node reports data under the
@@ -34,6 +35,8 @@ class LocalVolumePlacement {
   const Node* preferred_node() const;
   // Returns the location that the task must wait for instead of starting on another node, or null.
   const VolumeLocation* awaited_location() const;
+  // Whether the task must not start without this data, however long that takes.
+  bool is_binding(const VolumeLocation& location) const;
   // Whether the task waits for `old`, an earlier task of its service, to release the volume's node.
   bool waits_for(const ClusterTask& old) const;
   // `location` is the result of awaited_location().
@@ -80,8 +83,5 @@ class FoundVolumeRecorder {
 
   std::map<std::string, Node> written_nodes_;  // by ID; Draft::node() does not see them
 };
-
-// Returns the warning for a service that may start with an empty volume on another node, or an empty string.
-std::string local_volume_warning(const Store& store, const ServiceSpec& spec);
 
 }  // namespace panal

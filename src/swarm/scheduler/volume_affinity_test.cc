@@ -3,6 +3,7 @@
 #include "swarm/scheduler/volume_affinity.h"
 
 #include "swarm/scheduler/left_data_advice.h"
+#include "swarm/scheduler/volume_warnings.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -62,6 +63,7 @@ struct Fixture : test::Cluster {
 };
 
 void require_node(ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "required"; }
+void prefer_node(ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "preferred"; }
 
 }  // namespace
 
@@ -233,8 +235,88 @@ TEST_CASE("volume affinity: the record outlives the node") {
   }
 }
 
-TEST_CASE("volume affinity: a task waits for a node that is expected to boot") {
+TEST_CASE("volume affinity: a task waits for its data until a person gives up the node") {
   Fixture f;
+  f.set_state("a", NodeState::kDown);
+  f.advance(24h);
+  CHECK(f.pending_error() ==
+        "waiting for a, which has volume data but is down (to start without the data, drain that node)");
+  SUBCASE("the node returns") {
+    f.replace_task();
+    f.set_state("a", NodeState::kReady);
+    f.settle();
+    CHECK(f.node_of(f.id) == "a");
+    CHECK(f.warning().empty());
+    CHECK(describe_missing_data(f.store, *f.store.service(f.id)).empty());
+    return;
+  }
+  SUBCASE("a drain") { f.set_availability("a", Availability::kDrain); }
+  SUBCASE("a removal") { f.remove_node("a"); }
+  SUBCASE("it has left") {
+    f.edit_node("a", [](Node& node) {
+      node.message = "left the swarm";
+      node.down_cause = DownCause::kLeftSwarm;
+    });
+  }
+  SUBCASE("a constraint") {
+    f.spec.task.placement.constraints = {"node.hostname!=a"};
+    f.update(f.id, f.spec);
+  }
+  SUBCASE("the label") {
+    prefer_node(f.spec);
+    f.update(f.id, f.spec);
+  }
+  f.settle();
+  CHECK(f.warning().starts_with("data left on a"));
+  CHECK(describe_missing_data(f.store, *f.store.service(f.id)) ==
+        "it runs without the data of volume data, which is on a");
+}
+
+TEST_CASE("volume affinity: data is no longer missing once it is dismissed or used again") {
+  Fixture f;
+  f.set_availability("a", Availability::kDrain);
+  f.settle();
+  f.set_availability("a", Availability::kActive);
+  f.replace_task();
+  CHECK(!describe_missing_data(f.store, *f.store.service(f.id)).empty());
+  SUBCASE("dismissed") { f.apply(forget_left_data(f.store, "data", "a", f.now)); }
+  SUBCASE("used again") {
+    f.spec.task.placement.constraints = {"node.hostname==a"};
+    f.replace_task();
+  }
+  CHECK(describe_missing_data(f.store, *f.store.service(f.id)).empty());
+}
+
+TEST_CASE("volume affinity: an update that cannot run beside the data keeps the old task") {
+  Fixture f;
+  const std::string old = f.running(f.id).at(0).meta.id;
+  SUBCASE("the node is paused") { f.set_availability("a", Availability::kPause); }
+  SUBCASE("only other nodes have enough memory") {
+    f.edit_node("a", [](Node& node) { node.description.memory_bytes = 1LL << 30; });
+    f.spec.task.reservations.memory_bytes = 2LL << 30;
+  }
+  SUBCASE("with start-first") {
+    f.set_availability("a", Availability::kPause);
+    f.spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
+  }
+  f.replace_task();
+  REQUIRE(f.node_of(f.id) == "a");
+  CHECK(f.running(f.id).at(0).meta.id == old);
+}
+
+TEST_CASE("volume affinity: caches and replicas do not wait for a node") {
+  Fixture f;
+  SUBCASE("the label none") { f.spec.labels[kVolumeAffinityLabel] = "none"; }
+  SUBCASE("two replicas") { f.spec.replicas = 2; }
+  f.update(f.id, f.spec);
+  f.settle();
+  f.set_state("a", NodeState::kDown);
+  f.settle();
+  CHECK(f.running(f.id).size() == f.spec.replicas);
+}
+
+TEST_CASE("volume affinity: a task that prefers its node waits if that is expected to boot") {
+  Fixture f(prefer_node);
   f.edit_node("a", [](Node& node) {
     node.state = NodeState::kDown;
     node.is_in_boot_grace = true;
@@ -281,6 +363,9 @@ TEST_CASE("volume affinity: the records of an older release's services come from
   SUBCASE("its node is already down") {
     f.set_state("a", NodeState::kDown);
     f.settle();
+    CHECK(f.pending_error().starts_with("waiting for a"));
+    f.set_availability("a", Availability::kDrain);
+    f.settle();
     CHECK(f.warning().starts_with("data left on a"));
   }
   CHECK(find_local_volume(f.store, "data", "db").value().hostname == f.node_of(f.id));
@@ -318,11 +403,11 @@ TEST_CASE("volume affinity: the records of removed services are limited") {
 
 TEST_CASE("volume affinity: only a service that could leave its data gets a warning when it is written") {
   Fixture f;
-  CHECK(local_volume_warning(f.store, f.spec).starts_with("service db keeps volume data on one node"));
+  CHECK(local_volume_warnings(f.store, f.spec).at(0).starts_with("service db keeps volume data on one node"));
   SUBCASE("pinned by the label") { require_node(f.spec); }
   SUBCASE("pinned by a constraint") { f.spec.task.placement.constraints = {"node.hostname==a"}; }
   SUBCASE("several replicas") { f.spec.replicas = 2; }
-  CHECK(local_volume_warning(f.store, f.spec).empty());
+  CHECK(local_volume_warnings(f.store, f.spec).empty());
 }
 
 TEST_CASE("volume affinity: the label is validated") {

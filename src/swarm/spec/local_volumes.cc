@@ -42,7 +42,7 @@ bool uses_required_affinity(const Store& store) {
 
 VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec) {
   return affinity_in(spec.labels)
-      .value_or(affinity_in(store.cluster.labels).value_or(VolumeAffinity::kPreferred));
+      .value_or(affinity_in(store.cluster.labels).value_or(VolumeAffinity::kDefault));
 }
 
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
@@ -52,6 +52,17 @@ VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
   if (spec.mode != ServiceMode::kReplicated || spec.replicas != 1 || spec.labels.contains(kAutoscaleLabel))
     return VolumeAffinity::kNone;
   return labelled_volume_affinity(store, spec);
+}
+
+bool cares_about_volumes(const Store& store, const ServiceSpec& spec) {
+  const bool is_scaled_to_zero = spec.mode == ServiceMode::kReplicated && spec.replicas == 0;
+  return !is_scaled_to_zero && labelled_volume_affinity(store, spec) != VolumeAffinity::kNone;
+}
+
+bool is_local_volume_mount(const Mount& mount) {
+  const bool is_local = mount.driver_name.empty() || mount.driver_name == "local";
+  // With `device`, the data is elsewhere, for example on an NFS server.
+  return mount.type == "volume" && is_local && !mount.driver_options.contains("device");
 }
 
 // Expands the template in a volume's name. Returns nullopt if the name depends on the task's ID or on its
@@ -72,9 +83,7 @@ static std::optional<std::string> stable_name(const std::string& source, const C
 std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task) {
   std::vector<std::string> names;
   for (const Mount& mount : task.spec.container.mounts) {
-    const bool is_local = mount.driver_name.empty() || mount.driver_name == "local";
-    // With `device`, the data is elsewhere, for example on an NFS server.
-    if (mount.type != "volume" || !is_local || mount.driver_options.contains("device")) continue;
+    if (!is_local_volume_mount(mount)) continue;
     const std::string name = stable_name(mount.source, task).value_or("");
     // A mount without a driver also refers to an existing cluster volume.
     if (name.empty() || store.volume_by_name(name)) continue;

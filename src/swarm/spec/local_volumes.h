@@ -11,8 +11,9 @@ constexpr const char* kVolumeAffinityLabel = "panal.volume-affinity";
 constexpr const char* kRequiredAffinityFeature = "label panal.volume-affinity=required";
 
 enum class VolumeAffinity {
+  kDefault,    // Without the label, the task waits for the volume's node unless a person gives that node up.
   kPreferred,  // The task runs on the volume's node if that is eligible, and otherwise on another one.
-  kRequired,   // The task waits for the volume's node.
+  kRequired,   // The task always waits for the volume's node.
   kNone,       // The scheduler ignores the volume, and nothing warns about it.
 };
 
@@ -26,6 +27,11 @@ VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& s
 // or is a replicated job that runs one task at a time.
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec);
 
+// Whether the service wants any tasks, and its labels do not select kNone.
+bool cares_about_volumes(const Store& store, const ServiceSpec& spec);
+
+// Whether the mount keeps its data on the task's node, unless a cluster volume has its name.
+bool is_local_volume_mount(const Mount& mount);
 // Returns the names of the task's `local` volumes that keep their data on its node, with templates expanded.
 // It omits a volume whose name differs for each task or node, because no other task would mount it.
 std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task);

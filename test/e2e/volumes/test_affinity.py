@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import signal
 import time
 import unittest
 
@@ -138,6 +139,17 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.assert_has_data(self.wait_on(None))
         self.assertFails(self.docker("service", "update", "-d", "--label-add", "panal.volume-affinity=always", "db"), "expected preferred, required or none")
 
+    def test_services_that_share_a_volume_run_together_or_get_a_warning(self):
+        def deploy(worker_options):
+            app = {"image": "alpine", "command": "sleep 1000", "stop_signal": "SIGKILL", "volumes": ["media:/media"]}
+            stack = json.dumps({"services": {"web": app, "worker": {**app, "deploy": worker_options}}, "volumes": {"media": {}}})
+            manager = self.cluster.host(1)
+            return manager.run_in("env", "DOCKER_HOST=unix://" + manager.socket, lab.BIN + "/panal", "stack", "deploy", "-d", "-c", "-", "site", input=stack).check().err
+        warnings = deploy({})
+        self.assertEqual(self.cluster.wait_tasks("site_web", 1)[0]["Node"], self.cluster.wait_tasks("site_worker", 1)[0]["Node"])
+        self.assertEqual(warnings.count("volume site_media"), 1, warnings)
+        self.assertEqual(deploy({"replicas": 2}).count("the data of volume site_media will be split"), 1)
+
     def test_a_stack_gets_the_warning(self):
         deployed = self.cluster.host(1).run_in("env", "DOCKER_HOST=unix://" + self.cluster.host(1).socket, lab.BIN + "/panal", "stack", "deploy", "-d", "-c", "-", "shop", input=STACK)
         self.assertIn("service shop_db keeps volume shop_data on one node", deployed.check().err)
@@ -149,6 +161,23 @@ class VolumeAffinityTest(SwarmCase, Database):
 class VolumeAffinityOutageTest(OwnClusterCase, Database):
     managers, workers = 1, 1
     images = ("alpine",)
+
+    def test_a_reboot_of_the_worker_keeps_every_service_with_its_data(self):
+        self.create_database()
+        # Such a service leaves a node that fails, but not one that has announced its shutdown.
+        self.create("cache", "--label", "panal.volume-affinity=preferred", "--mount", "src=cache,dst=/data", "--constraint", "node.hostname==node2",
+                    "--restart-delay", "100ms", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+        self.cluster.wait_tasks("cache", 1)
+        self.docker("service", "update", "-d", "--constraint-rm", "node.hostname==node2", "cache").check()
+        task = self.wait_on("node2")
+
+        self.cluster.host(2)._signal_engine(signal.SIGPWR)
+        self.cluster.power_off(2)
+        for service in ("db", "cache"):
+            self.cluster.wait_task_error(service, "waiting for node2, which has volume")
+        self.cluster.power_on(2)
+        self.assert_has_data(self.wait_on(None, after=task["ID"]))
+        self.cluster.wait_tasks("cache", 1, where=lambda row: row["Node"] == "node2")
 
     def test_a_power_cut_and_then_a_failed_node(self):
         self.create_database()
@@ -162,6 +191,8 @@ class VolumeAffinityOutageTest(OwnClusterCase, Database):
 
         # Only one node fails, so nothing suggests that it will return soon.
         self.cluster.power_off(2)
+        self.cluster.wait_task_error("db", "to start without the data, drain that node")
+        self.docker("service", "update", "-d", "--label-add", "panal.volume-affinity=preferred", "db").check()
         self.assertIn("data left on node2", self.wait_on("node1")["Error"])
 
     def test_a_node_that_was_down_at_the_first_start_is_checked_when_it_returns(self):

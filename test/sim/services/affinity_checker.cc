@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
+#include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 
 namespace panal::sim {
@@ -21,6 +22,13 @@ static bool is_only_active_task(const Store& store, const ClusterTask& task) {
   });
 }
 
+// Whether a person has done something after which the task may start without the data on that node.
+static bool may_leave(const Store& store, const ClusterTask& task, const std::string& node_id) {
+  const Node* node = store.node(node_id);
+  return !node || node->spec.availability == Availability::kDrain || node->down_cause != DownCause::kNone ||
+         !satisfies_constraints(task.spec, *node);
+}
+
 std::string AffinityChecker::check_task_write(const Store& store, const ClusterTask& next) {
   const ClusterTask* old = store.task(next.meta.id);  // One command may create a task and assign it.
   const auto reaches = [&](TaskState state) {
@@ -32,10 +40,11 @@ std::string AffinityChecker::check_task_write(const Store& store, const ClusterT
   if (!reaches(TaskState::kAssigned)) return {};
 
   const auto entry = data_node_.extract(next.service_id);
-  if (!entry || entry.mapped() == next.node_id || !has_affinity(store, next) || !next.volume_warning.empty())
-    return {};
-  return "task " + next.meta.id + " of " + next.service_name + " left its volume on node " + entry.mapped() +
-         " without a warning";
+  if (!entry || entry.mapped() == next.node_id || !has_affinity(store, next)) return {};
+  const std::string departure =
+      "task " + next.meta.id + " of " + next.service_name + " left its volume on node " + entry.mapped();
+  if (!may_leave(store, next, entry.mapped())) return departure + ", which nobody has given up";
+  return next.volume_warning.empty() ? departure + " without a warning" : "";
 }
 
 }  // namespace panal::sim

@@ -1,5 +1,5 @@
-// Checks that a single replica never silently leaves its `local` volume. It follows the tasks by itself, and
-// does not read the managers' records of the volumes.
+// Checks that a single replica leaves its `local` volume only after a person's decision, and never silently.
+// It follows the tasks by itself, and does not read the managers' records of the volumes.
 #pragma once
 #include "store/store.h"
 

@@ -5,6 +5,7 @@
 #include "model/cluster_state.h"
 #include "model/device_labels.h"
 #include "swarm/scheduler/devices.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 
 namespace panal::sim {
@@ -67,6 +68,12 @@ bool is_starved_of_devices(const Store& store, const Service& service) {
     if (task.spec.devices.empty() || !should_run(task) || task.status.state != TaskState::kPending ||
         task.status.wait_reason == WaitReason::kNone)
       return false;
+    // The task does not leave its data for a free device.
+    for (const Mount& mount : task.spec.container.mounts)
+      if (const auto data = find_local_volume(store, mount.source, service.spec.name);
+          data && data->node && !is_given_up(*data->node, task.spec) &&
+          !has_free_devices(store, *data->node, task))
+        return true;
     return std::ranges::none_of(store.nodes, [&](const auto& entry) {
       const auto& [node_id, node] = entry;
       return (task.node_id.empty() || task.node_id == node_id) && is_schedulable(node) &&
