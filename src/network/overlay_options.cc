@@ -24,9 +24,12 @@ Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::st
       const auto encrypted = value.empty() ? true : parse_bool(value);
       if (!encrypted) return fail(Code::kInvalid, "failed to parse encrypted value: " + value);
       out.encrypted = *encrypted;
+    } else if (key.starts_with("com.docker.network.bridge.")) {
+      return fail(Code::kUnsupported,
+                  "network option " + key + " applies only to bridge networks: remove it");
     } else if (key.starts_with("com.docker.network.") && key != "com.docker.network.enable_ipv4" &&
                key != "com.docker.network.enable_ipv6") {  // The API handler applies these.
-      return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
+      return fail(Code::kUnsupported, "network option " + key + " is not supported yet: remove it");
     }
   }
   if (out.encrypted) out.mtu -= kEspOverhead;

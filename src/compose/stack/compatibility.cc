@@ -52,13 +52,13 @@ constexpr FieldRestriction kUnsupportedInStacks[] = {
     {"external_links", "attach both services to the same network"},
     {"ipc", "tasks cannot share namespaces"},
     {"mac_address", "the swarm assigns MAC addresses"},
-    {"network_mode", "to use the host's network, attach a network with `external: true` and `name: host`"},
     {"oom_score_adj", "deploy with `panal compose up --swarm` to apply it"},
     {"pid", "tasks cannot share namespaces"},
     {"security_opt",
      "deploy with `panal compose up --swarm` to apply no-new-privileges, seccomp and apparmor"},
     {"shm_size", "mount a volume of type tmpfs at /dev/shm"},
-    {"tmpfs", "use a volume of type tmpfs"},
+    {"tmpfs",
+     "deploy with `panal compose up --swarm` to apply it, or use a volume of type tmpfs, which is noexec"},
     {"userns_mode", "tasks follow the userns-remap setting of their node"},
 };
 
@@ -73,6 +73,14 @@ constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_na
 bool has_unsupported_network_mode(const YamlNode& service) {
   const std::string mode = service.text_of("network_mode");
   return !mode.empty() && mode != "host" && mode != "none";
+}
+
+std::string_view network_mode_advice(const std::string& mode) {
+  if (mode == "host")
+    return "to use the host's network, attach a network with `external: true` and `name: host`";
+  if (mode == "none") return "deploy with `panal compose up --swarm` to apply it";
+  if (mode.contains(':')) return "tasks cannot share namespaces; attach both services to the same network";
+  return "remove it, because the service is attached to the stack's networks instead";
 }
 
 bool is_ignored_by_dialect(const Project& project, std::string_view field) {
@@ -102,6 +110,8 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
     for (const FieldRestriction& restriction : kUnsupportedInStacks) {
       if (service.value.find(restriction.field)) report(restriction.field, restriction.reason);
     }
+    if (service.value.find("network_mode"))
+      report("network_mode", network_mode_advice(service.value.text_of("network_mode")));
     // A service that others wait for becomes a job, which is not restarted, so it needs no warning.
     if (service.value.text_of("restart") == "no" && !find_path(service.value, {"deploy", "restart_policy"}) &&
         !project.awaited_services.contains(service.key))
@@ -130,9 +140,12 @@ std::vector<std::string> rejected_stack_fields(const Project& project) {
     if (project.dialect == Dialect::kStack) continue;
     if (const auto privileges = stack_privileges(project, service.value); !privileges)
       out.push_back(path + "security_opt: " + privileges.error().message);
-    if (has_unsupported_network_mode(service.value))
-      out.push_back(path +
-                    "network_mode: tasks cannot share namespaces; only \"host\" and \"none\" are supported");
+    if (const std::string mode = service.value.text_of("network_mode");
+        has_unsupported_network_mode(service.value))
+      out.push_back(
+          path + "network_mode: " +
+          (mode.contains(':') ? "tasks cannot share namespaces" : "remove it to use the project's networks") +
+          "; only \"host\" and \"none\" are supported");
   }
   return out;
 }

@@ -80,6 +80,17 @@ TEST_CASE("stack dialect: options for a single host are ignored with a warning")
     CHECK(warnings.contains("services.s." + field + ": "));
 }
 
+TEST_CASE("stack dialect: the advice for an ignored option fits its value") {
+  const auto advice = [](const std::string& option) {
+    return unsupported_stack_field_warnings(stack_with(option).value()).at(0);
+  };
+  CHECK(advice("network_mode: host").contains("`name: host`"));
+  CHECK(advice("network_mode: bridge").contains("remove it"));
+  CHECK(advice("network_mode: none").contains("compose up --swarm"));
+  CHECK(advice("network_mode: 'container:vpn'").contains("cannot share namespaces"));
+  CHECK(advice("tmpfs: ['/run:exec']").contains("compose up --swarm"));
+}
+
 TEST_CASE("stack dialect: the host's network gets no alias") {
   CHECK(task_field(stack_with("networks: [h]\nnetworks: {h: {external: true, name: host}}"), "Networks") ==
         R"([{"Target":"host"}])");

@@ -21,10 +21,10 @@ Result<JsonObject> make_stack_network_request(const Project& project, const std:
   const YamlNode& network = *project.section("networks").find(key);
   const std::string driver = network.find("driver") ? network.text_of("driver") : "overlay";
   if (driver == "bridge")
-    return fail(
-        Code::kUnsupported,
-        "networks." + key +
-            ".driver: a bridge network cannot span nodes; omit the driver to create an overlay network");
+    return fail(Code::kUnsupported,
+                "networks." + key +
+                    ".driver: a bridge network cannot span nodes; omit the driver to create an overlay "
+                    "network, and remove any com.docker.network.bridge.* from driver_opts");
   JsonObject out{{"Name", network.text_of("name")},
                  {"Driver", driver},
                  {"Options", to_string_map(network.find("driver_opts"))},

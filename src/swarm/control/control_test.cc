@@ -116,6 +116,16 @@ TEST_CASE("control: removing a ready node needs force, and a demotion needs the 
   CHECK(cluster.submit(control::update_node(context, "a", cluster.store.index, NodeSpec{})) == "no quorum");
 }
 
+TEST_CASE("control: a rejected network says what to change") {
+  ControlledCluster cluster;
+  Network network;
+  network.name = "meet.jitsi";
+  CHECK(control::new_network(cluster.context(), network).error().message.contains("no dots"));
+  network.name = "mail";
+  network.options["com.docker.network.bridge.name"] = "br-mail";
+  CHECK(control::new_network(cluster.context(), network).error().message.ends_with("remove it"));
+}
+
 TEST_CASE("control: of two concurrent requests for an ingress network, only one succeeds") {
   ControlledCluster cluster;
   const auto request = [&](const char* name) {

@@ -20,7 +20,11 @@ namespace panal::control {
 // ---- Validation
 
 static Result<> check_network_name(const Context& context, const std::string& name) {
-  if (!is_valid_dns_component(name)) return invalid_argument("name must be valid as a DNS name component");
+  if (!is_valid_dns_component(name))
+    return invalid_argument(
+        "name must be valid as a DNS name component: use up to 63 letters, digits, - and _, but no dots (in "
+        "a "
+        "Compose file, give the network another `name:`)");
   // The engine may still have its copy of a swarm network that was just removed. That is no conflict.
   const Network* local = context.local_network(name);
   const bool is_local = local && local->scope != "swarm" && local->name == name;

@@ -9,6 +9,7 @@ namespace panal::compose {
 
 namespace {
 
+constexpr const char* kUncheckedService = "not checked, because a network is rejected";
 using Action = PlannedChange::Action;
 
 constexpr size_t kMaxStandInLength = 63;  // as for any network of a swarm
@@ -67,6 +68,21 @@ Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps,
   return api.preview(make_deploy_request(steps, atomic).at("Steps").as_array());
 }
 
+// A service on a rejected network fails only because that is missing, which would hide the real error.
+void mark_unchecked_services(const StackSteps& steps, JsonArray& results) {
+  std::set<std::string> rejected;
+  for (size_t i = 0; i < steps.size(); ++i) {
+    if (!find_at(results[i], {"Error"})) continue;
+    // retry_beside_project() handles the networks with a hint.
+    if (steps[i].kind == StepKind::kNetwork && steps[i].hint.empty()) rejected.insert(steps[i].name);
+    const auto is_rejected = [&](const Json& network) {
+      return rejected.contains(string_at(network, {"Target"}));
+    };
+    if (std::ranges::any_of(array_at(steps[i].spec, {"TaskTemplate", "Networks"}), is_rejected))
+      results[i].at("Error") = kUncheckedService;
+  }
+}
+
 // A network that a Compose project still has is rejected, and so is each service on it. This tries the new
 // services on networks with other names, so that their own faults show before the user takes the project
 // down.
@@ -94,8 +110,7 @@ void retry_beside_project(const client::Client& client, const std::string& stack
       has_rejected_network = true;
     } else if (steps[i].kind == StepKind::kService && !steps[i].current) {
       results[i] = result;
-      if (has_rejected_network && find_at(result, {"Error"}))
-        results[i].at("Error") = "not checked, because a network is rejected";
+      if (has_rejected_network && find_at(result, {"Error"})) results[i].at("Error") = kUncheckedService;
     }
   }
 }
@@ -118,6 +133,7 @@ Result<Plan> preview_steps(const client::Client& client, const std::string& stac
     return plan;
   }
   retry_beside_project(client, stack, steps, options.atomic, sender, *results);
+  mark_unchecked_services(steps, *results);
   for (size_t i = 0; i < steps.size(); ++i) {
     for (const std::string& warning : strings_at((*results)[i], {"Warnings"})) options.warn(warning);
     apply_step_result((*results)[i], plan[i]);
