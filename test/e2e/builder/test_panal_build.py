@@ -103,6 +103,10 @@ COPY --from=made /all /
         built = self.panal("build", "--progress=plain", "--ssh", "deploy=" + key, app).check()
         self.assertRegex(built.err, r"256 SHA256:\S+ bees \(ED25519\)")
         self.assertNotIn(key, self.host.run_in("ps", "-eo", "args").out)
+        # A key that CI writes from a variable may be readable by others, and lack its last newline.
+        os.chmod(key, 0o644)
+        os.truncate(key, os.path.getsize(key) - 1)
+        self.assertIn("bees (ED25519)", self.panal("build", "--no-cache", "--progress=plain", "--ssh", "deploy=" + key, app).check().err)
 
     def test_annotations_are_in_the_manifest(self) -> None:
         app = self.folder(APP)
