@@ -35,6 +35,7 @@ class Build {
   const BuildPlan& plan() const { return plan_; }
   const BuildArguments& arguments() const { return arguments_; }
   const std::vector<std::string>& tags() const { return request_.tags; }
+  const std::optional<ImagePlatform>& platform() const { return request_.platform; }
   BuildWorkspace& workspace() { return workspace_; }
 
   // Returns the image ID of each stage that run() has built, for `--cache-to` with mode=max.

@@ -17,6 +17,19 @@ Result<LintOptions> DockerfileInspector::lint_options() const {
   return resolve_lint_options(source_.text, frontend_option(options_, "build-arg:BUILDKIT_DOCKERFILE_CHECK"));
 }
 
+// Describes the stage's base image if it is present. Its platform is unknown if the build will pull another
+// one.
+std::optional<LintImage> DockerfileInspector::local_base_image(const StagePlan& stage) const {
+  const auto local = images_.resolve(stage.base);
+  if (!local) return std::nullopt;
+  std::optional<ImagePlatform> platform = build_.platform();
+  if (const auto own = parse_platform(stage.platform); own && !stage.platform.empty()) platform = *own;
+  const auto variant = platform ? images_.catalog().select_platform(*local, *platform) : *local;
+  const ContainerConfig& config = variant.value_or(*local).image->config;
+  return LintImage{config.env, config.on_build, !config.shell.empty(),
+                   variant ? variant->platform().text() : ""};
+}
+
 std::vector<LintWarning> DockerfileInspector::lint(const LintOptions& options) const {
   LintContext context{.globals = build_.arguments().globals(), .build_args = build_args(), .ignore = ignore_};
   // With a plan, the linter checks only the stages that the build needs. A subrequest, which sets
@@ -25,11 +38,11 @@ std::vector<LintWarning> DockerfileInspector::lint(const LintOptions& options) c
     context.plan = &build_.plan();
   // The linter sees only local base images, because a warning does not justify a pull.
   for (const auto& stage : build_.plan().stages) {
-    const auto image = images_.find(stage.base);
+    const auto image = local_base_image(stage);
     if (!image) continue;
-    const ContainerConfig& config = (*image)->config;
-    context.images[stage.base] = {config.env, config.on_build, !config.shell.empty(),
-                                  platform_of(**image).text()};
+    // Stages that use different variants of one image share an entry.
+    LintImage& entry = context.images.try_emplace(stage.base, *image).first->second;
+    if (entry.platform != image->platform) entry.platform.clear();
   }
   return lint_dockerfile(build_.file(), source_.text, options, context);
 }

@@ -26,6 +26,7 @@ class DockerfileInspector {
  private:
   Result<LintOptions> lint_options() const;
   std::vector<LintWarning> lint(const LintOptions& options) const;
+  std::optional<LintImage> local_base_image(const StagePlan& stage) const;
   Variables build_args() const;
 
   const Build& build_;
