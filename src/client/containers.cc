@@ -209,8 +209,12 @@ Result<> ContainerApi::get_archive(const std::string& name, const std::string& p
   return client_.stream("GET", container_query(name, "archive").add("path", path).target(), sink);
 }
 
-Result<> ContainerApi::put_archive(const std::string& name, const std::string& archive) const {
-  TRYV(client_.call("PUT", container_query(name, "archive").add("path", "/").target(), archive));
+Result<> ContainerApi::put_archive(const std::string& name, const std::string& archive,
+                                   ArchiveOwner owner) const {
+  Query query = container_query(name, "archive");
+  query.add("path", "/");
+  if (owner == ArchiveOwner::kContainerUser) query.add("copyUIDGID", "true");
+  TRYV(client_.call("PUT", query.target(), archive));
   return {};
 }
 

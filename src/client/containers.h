@@ -59,6 +59,12 @@ struct CommitOptions {
   bool pause = true;
 };
 
+// Who owns the files that an archive creates in a container.
+enum class ArchiveOwner {
+  kFromArchive,
+  kContainerUser,  // if the container has a user; otherwise as in the archive
+};
+
 enum class WaitCondition { kNotRunning, kNextExit, kRemoved };
 
 enum class StatsMode {
@@ -115,7 +121,8 @@ class ContainerApi {
   Result<PathStat> stat_path(const std::string& name, const std::string& path) const;
   Result<> get_archive(const std::string& name, const std::string& path, const BodySink& sink) const;
   // Extracts a tar archive into the root directory.
-  Result<> put_archive(const std::string& name, const std::string& archive) const;
+  Result<> put_archive(const std::string& name, const std::string& archive,
+                       ArchiveOwner owner = ArchiveOwner::kFromArchive) const;
   // Extracts the tar archive that `archive_fd` provides. It fails rather than replace a directory with a file
   // or the reverse.
   Result<> upload_archive(const std::string& name, const std::string& directory, int archive_fd,

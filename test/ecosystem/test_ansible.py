@@ -2,6 +2,7 @@
 
 import os
 import re
+import tempfile
 
 import lab
 import net
@@ -18,12 +19,14 @@ class AnsibleCase(EngineCase):
     deadline = 4 * TOOL_TIMEOUT
     images = ("alpine", "hostname")
 
+    path = {}  # replaces the PATH of the playbooks if it has that key
+
     def play(self, playbook, variables):
         """Returns {task name: "ok" or "changed"}."""
         options = [f"--extra-vars={name}='{value}'" for name, value in {"ansible_python_interpreter": PYTHON, "scratch": self.host.scratch, **variables}.items()]
         result = run_tool(self.host, PYTHON, os.path.join(ROOT, "bin", "ansible-playbook"), "--inventory=localhost,", "--connection=local", *options,
                           os.path.join(HERE, "ansible", playbook + ".yml"), PYTHONPATH=os.path.join(ROOT, "lib", "python3", "dist-packages"),
-                          ANSIBLE_PIPELINING="true", ANSIBLE_GATHERING="explicit", ANSIBLE_REMOTE_TMP=self.host.scratch).check()
+                          ANSIBLE_PIPELINING="true", ANSIBLE_GATHERING="explicit", ANSIBLE_REMOTE_TMP=self.host.scratch, **self.path).check()
         return dict(re.findall(r"^TASK \[([^\n]*)\] \*+\n(?:(?!TASK )[^\n]*\n)*?(ok|changed): ", result.out, re.M))
 
     def converge(self, playbook, only=None, **variables):
@@ -67,6 +70,18 @@ class EngineTest(AnsibleCase):
         self.assertEqual(net.get_when_up(self.host, lab.HOST_ADDRESS, 8001), "Saludos desde shop!")
         self.converge("compose", state="absent")
         self.assertEqual(self.host.containers(), [])
+
+
+class PanalClientTest(AnsibleCase):
+    def test_compose_with_panal_installed_as_docker(self):
+        if lab.IS_DOCKERD:
+            self.skipTest("this test depends on Panal")
+        directory = tempfile.mkdtemp(dir=self.host.scratch)
+        os.symlink(os.path.join(lab.BIN, "panal"), os.path.join(directory, "docker"))
+        self.path = {"PATH": directory + ":" + os.defpath}
+        write_files(self.host.scratch, {"shop/compose.yaml": "services:\n  web: {image: hostname, stop_signal: KILL}\n"})
+        for state in ("present", "stopped", "absent"):
+            self.converge("compose", state=state)
 
 
 class SwarmTest(AnsibleCase):

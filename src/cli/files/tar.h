@@ -29,7 +29,7 @@ struct TarOptions {
 // Writes the archive to a descriptor and returns the total size of the files.
 Result<int64_t> write_tar(const TarOptions& options, int output_fd);
 
-// A regular file whose content is in memory, or a directory.
+// A regular file whose content is in memory, a directory or a symbolic link.
 struct TarFile {
   std::string name;
   std::string_view content;
@@ -38,6 +38,7 @@ struct TarFile {
   uint32_t gid = 0;
   int64_t mtime = 0;  // seconds since the Unix epoch
   bool is_directory = false;
+  std::string link_target = {};  // set only for a symbolic link
 };
 // Returns an archive of the files. It has no entries for their parent directories.
 Result<std::string> make_tar(const std::vector<TarFile>& files);

@@ -72,6 +72,9 @@ void JsonProgressPrinter::print_message(const Json& message) {
     return;
   }
   const std::string stream = string_at(message, {"stream"}), status = string_at(message, {"status"});
+  const std::string id = string_at(message, {"id"});
+  const bool is_layer = !id.empty() && message.get_object().contains("progressDetail");
+  if (is_layer && on_layer) on_layer(id, status);
   if (quiet_ || (stream.empty() && status.empty())) return;
   // Ordinary output ends the block of rows, because the cursor can no longer find them by counting lines.
   if (!stream.empty()) {
@@ -79,13 +82,12 @@ void JsonProgressPrinter::print_message(const Json& message) {
     std::fputs(escape_control_characters(stream).c_str(), out_);
     return;
   }
-  const std::string id = string_at(message, {"id"}), counts = format_bar(message);
+  const std::string counts = format_bar(message);
   // Without a terminal, each progress update would be a new line, so updates are dropped.
   if (!is_terminal_ && !counts.empty()) return;
   const std::string text = escape_control_characters((id.empty() ? "" : id + ": ") + status +
                                                      (counts.empty() ? "" : " " + counts));
-  if (is_terminal_ && !id.empty() && message.get_object().contains("progressDetail"))
-    return update_row(id, text);
+  if (is_terminal_ && is_layer) return update_row(id, text);
   rows_.clear();
   std::fprintf(out_, "%s\n", text.c_str());
 }

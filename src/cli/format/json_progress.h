@@ -10,6 +10,8 @@
 
 namespace panal::cli {
 
+using LayerStatusCallback = std::function<void(const std::string& layer, const std::string& status)>;
+
 class JsonProgressPrinter {
  public:
   // With `quiet`, the printer writes nothing. It still calls on_aux, and result() still returns any error.
@@ -26,6 +28,8 @@ class JsonProgressPrinter {
   int exit_code() const { return exit_code_; }
   // Receives the `aux` field of messages, such as the ID of a built image.
   std::function<void(const Json&)> on_aux;
+  // Receives the ID and the status of each message about a layer, even with `quiet`.
+  LayerStatusCallback on_layer;
 
  private:
   void print_message(const Json& message);

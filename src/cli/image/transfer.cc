@@ -20,7 +20,8 @@
 namespace panal::cli {
 
 Result<> pull_image(const client::Client& client, const client::Config& config, const std::string& image,
-                    const std::string& platform, bool all_tags, FILE* out, bool quiet) {
+                    const std::string& platform, bool all_tags, FILE* out, bool quiet,
+                    const LayerStatusCallback& on_layer) {
   const client::ImageReference reference = client::split_reference(image);
   client::PullOptions options{.repository = client::qualify_repository(reference.repository),
                               .platform = platform,
@@ -29,6 +30,7 @@ Result<> pull_image(const client::Client& client, const client::Config& config, 
   if (!all_tags) options.tag = reference.digest.empty() ? reference.tag : reference.digest;
   if (!all_tags && options.tag.empty()) options.tag = "latest";
   JsonProgressPrinter progress(out, quiet);
+  progress.on_layer = on_layer;
   Result<> pulled = client.images().pull(options, progress.sink());
   if (!pulled && !client::is_daemon_response(pulled.error())) return pulled;
   if (pulled) pulled = progress.result();

@@ -3,13 +3,15 @@
 #include <string>
 
 #include "cli/command/session.h"
+#include "cli/format/json_progress.h"
 #include "client/image_reference.h"
 
 namespace panal::cli {
 
 // Pulls an image and prints the progress to `out`.
 Result<> pull_image(const client::Client& client, const client::Config& config, const std::string& image,
-                    const std::string& platform, bool all_tags, FILE* out, bool quiet);
+                    const std::string& platform, bool all_tags, FILE* out, bool quiet,
+                    const LayerStatusCallback& on_layer = {});
 // Pushes an image and prints the progress to stdout.
 Result<> push_image(const client::Client& client, const client::Config& config, const std::string& image,
                     const std::vector<std::string>& platforms, bool all_tags, bool quiet);

@@ -77,8 +77,6 @@ struct InjectedFile {
   uint32_t mode = 0444;
   uint32_t uid = 0;
   uint32_t gid = 0;
-  int64_t mtime = 0;  // seconds since the Unix epoch
-  bool is_directory = false;
 };
 // Returns the service's secrets and configs that come from `environment` or `content`. Fails if such a
 // variable is not set, or if there are such files and the service is `read_only`.

@@ -22,6 +22,28 @@ class ChangeTest(PanalComposeCase):
         self.host.streams.append(lab.Stream(process, "panal compose " + " ".join(arguments)))
         return self.host.streams[-1]
 
+    def test_up_completes_an_interrupted_replacement(self):
+        for is_old_removed in (False, True):
+            with self.subTest(is_old_removed=is_old_removed):
+                # The process ignores the stop signal, so the replacement waits until it is interrupted.
+                service = {**IDLE, "stop_signal": "WINCH", "stop_grace_period": "1h", "container_name": "db"}
+                self.define({"db": service})
+                self.panal("up", "-d").check()
+                self.define({"db": {**IDLE, "container_name": "db", "hostname": "new"}})
+                replacing = self.background("up", "-d")
+                until(lambda: len(self.host.containers()) == 2, "the replacement exists")
+                replacing.process.send_signal(signal.SIGHUP)
+                replacing.process.wait()
+                self.docker(*(["rm", "-f"] if is_old_removed else ["kill"]), "db").check()
+                self.panal("up", "-d").check()
+                self.assertEqual(list(self.ids()), ["db"])
+                self.assertEqual(self.host.exec("db", "hostname").line, "new")
+                self.panal("down").check()
+
+    def test_start_interval_without_start_period_causes_a_warning(self):
+        self.define({"db": {**IDLE, "healthcheck": {"test": "true", "start_interval": "1s"}}})
+        self.assertIn("services.db.healthcheck.start_interval has no effect without start_period", self.panal("create").check().err)
+
     def test_edited_secrets_and_configs_are_applied(self):
         def define(key):
             self.define({"app": {**IDLE, "configs": ["site"], "secrets": ["word", "key"]}}, configs={"site": {"content": "$SITE"}},

@@ -31,6 +31,27 @@ class CommandTest(PanalComposeCase):
         for client in (self.stock, self.panal):
             self.assertFails(client("ps", "--filter", "name=x"), "filter")
 
+    def test_ps_has_the_fields_of_the_stock_client(self):
+        self.panal("create", "a").check()
+        for flags in ([], ["--no-trunc"]):
+            ours, stock = (json.loads(client("ps", "-a", "--format", "json", *flags).check().out) for client in (self.panal, self.stock))
+            self.assertEqual(sorted(ours), sorted(stock))
+            for field in ("Command", "CreatedAt", "ID", "LocalVolumes", "Mounts", "Networks", "Size"):
+                self.assertEqual(ours[field], stock[field], field)
+
+    def test_run_allocates_a_terminal_on_request_or_in_a_terminal(self):
+        def has_terminal(name):
+            return self.host.inspect(name)["Config"]["Tty"]
+        for name, flags, expected in (("detached", "-d", False), ("requested", "-d --tty", True), ("output", "--tty --interactive=false", True)):
+            self.panal("run", "--name", name, *flags.split(), "b", "true").check()
+            self.assertEqual(has_terminal(name), expected, flags)
+        piped = self.panal("run", "--tty", "b", "cat", input="text").check()
+        self.assertEqual(piped.out, "text")
+        self.assertIn("--tty is ignored", piped.err)
+        self.host.streams.append(Terminal([PANAL, "compose", "--project-directory", self.folder, "run", "-d", "--name", "typed", "b"], self.host.environment()))
+        self.host.streams[-1].finish().check()
+        self.assertTrue(has_terminal("typed"))
+
     def test_each_does_to_the_project_what_the_engine_does_to_a_container(self):
         self.panal("up", "-d").check()
         waited = self.panal("wait", "b")
@@ -93,7 +114,7 @@ configs: {{c: {{content: hi}}}}
 
     def test_restarts_are_told_while_it_is_attached(self):
         self.write({"compose.yaml": "services: {r: {image: alpine, command: sh -c 'exit 2', restart: 'on-failure:1'}}"})
-        self.assertEqual(self.panal("up").check().lines, ["r-1 exited with code 2 (restarting)", "r-1 exited with code 2"])
+        self.assertEqual(self.panal("up").check().lines, ["Attaching to r-1", "r-1 exited with code 2 (restarting)", "r-1 exited with code 2"])
 
     def test_mistakes_are_answered_with_the_right_word(self):
         self.assertFails(self.panal("up", "--detached"), "unknown flag: --detached\nDid you mean --detach?")

@@ -176,7 +176,7 @@ constexpr Flag kPull[] = {
     {"ignore-pull-failures", 0, FlagType::kBool, "Continue with the other images if a pull fails"},
     {"include-deps", 0, FlagType::kBool, "Also pull the images of the services' dependencies"},
     {"policy", 0, FlagType::kString,
-     "When to pull an image: always, or missing if the daemon does not have it", "always"},
+     "When to pull an image: always or missing (default: each service's pull_policy, or always)"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
 };
 constexpr Flag kPush[] = {
@@ -218,7 +218,8 @@ constexpr Flag kRun[] = {
     {"rm", 0, FlagType::kBool, "Remove the container when it exits"},
     {"service-ports", 'P', FlagType::kBool,
      "Publish the ports that the Compose file defines for the service"},
-    {"tty", 't', FlagType::kBool, "Allocate a terminal (TTY) if the client runs in one", "true"},
+    {"tty", 't', FlagType::kBool,
+     "Allocate a terminal (TTY); without this flag, only if the client runs in one", "true"},
     {"use-aliases", 0, FlagType::kBool, "Give the container the service's network aliases"},
     {"user", 'u', FlagType::kString, "Run the command as this user (USER[:GROUP], by name or ID)"},
     {"volume", 'v', FlagType::kStringList, "Mount a volume or host directory (SOURCE:TARGET[:OPTIONS])"},
@@ -242,7 +243,7 @@ constexpr Flag kVersion[] = {
 constexpr Flag kWait[] = {
     {"down-project", 0, FlagType::kBool, "Stop and remove the project when the first container exits"}};
 constexpr Flag kWatch[] = {
-    {"no-up", 0, FlagType::kBool, "Do not start the services before watching"},
+    {"no-up", 0, FlagType::kBool, "Do not build and start the services before watching"},
     {"prune", 0, FlagType::kBool, "Remove the images that a rebuild replaces", "true"},
     {"quiet", 0, FlagType::kBool, "Hide the output of image builds"},
 };

@@ -1,6 +1,8 @@
 // Implements pull, push and build.
+#include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "cli/compose/commands/command_context.h"
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/operations/images.h"
@@ -14,35 +16,59 @@ static Dependencies dependency_mode(const Args& args, const char* flag) {
   return args.get_bool(flag) ? Dependencies::kIncluded : Dependencies::kExcluded;
 }
 
+// Returns why `pull` leaves the service's image alone, or "" if it pulls the image.
+static Result<std::string> reason_to_skip_pull(const CommandContext& ctx, const Project& project,
+                                               const std::string& name) {
+  const std::string image = tagged_service_image(project, name);
+  const bool is_overridden = ctx.args.has("policy");
+  const std::string policy_name =
+      is_overridden ? ctx.args.get("policy") : project.find_service(name)->text_of("pull_policy");
+  const PullPolicy policy = parse_pull_policy(policy_name).value_or(PullPolicy::kAlways);
+  if (policy == PullPolicy::kNever || policy == PullPolicy::kBuild)
+    return "The pull policy is " + policy_name;
+  // A service may run an image that another service builds.
+  const auto builds_image = [&](const YamlEntry& service) {
+    return service.value.find("build") && tagged_service_image(project, service.key) == image;
+  };
+  if (ctx.args.get_bool("ignore-buildable") &&
+      std::ranges::any_of(project.section("services").entries, builds_image))
+    return "Image can be built";
+  // By the Compose specification, `pull_policy: missing` does not keep the tag "latest".
+  if (policy != PullPolicy::kMissing || (!is_overridden && image.ends_with(":latest"))) return "";
+  TRY(const bool is_present, has_service_image(ctx, project, name));
+  return is_present ? "Image is already present locally" : "";
+}
+
 Result<int> pull_command(CommandContext& ctx) {
   const Args& args = ctx.args;
   const std::string policy = args.get("policy");
-  if (policy != "always" && policy != "missing")
+  if (args.has("policy") && policy != "always" && policy != "missing")
     return fail(Code::kInvalid, "invalid value for --policy: \"" + policy + "\": must be always or missing");
   TRY(const Project project, load_command_project(ctx, args.positional));
   TRY(const std::vector<std::string> names,
       select_services(project, args.positional, dependency_mode(args, "include-deps")));
-  std::set<std::string> pulled_images;
-  // This set is keyed by image, because a service may run an image that another service builds.
-  std::set<std::string> buildable;
-  for (const YamlEntry& service : project.section("services").entries)
-    if (service.value.find("build")) buildable.insert(tagged_service_image(project, service.key));
+  std::set<std::pair<std::string, std::string>> requested;  // images and their platforms
+  std::vector<std::string> unbuilt;                         // the services with `build` whose pull has failed
   for (const std::string& name : names) {
     const YamlNode& service = *project.find_service(name);
     const std::string image = service.text_of("image");
-    const bool can_build = buildable.contains(tagged_service_image(project, name));
-    // A service without `image` has nothing to pull, and an image that services share is pulled once.
-    if (image.empty() || (can_build && args.get_bool("ignore-buildable")) ||
-        !pulled_images.insert(image).second)
-      continue;
-    if (policy == "missing" && ctx.client.images().inspect_raw(image)) continue;
+    if (image.empty()) continue;
+    TRY(const std::string reason, reason_to_skip_pull(ctx, project, name));
+    if (!reason.empty() && !args.get_bool("quiet")) ctx.report("Image", image, "Skipped - " + reason);
+    if (!reason.empty() || !requested.emplace(image, service.text_of("platform")).second) continue;
     const auto pulled = pull_image(ctx, project, name, args.get_bool("quiet"));
-    // A failed pull is not an error if the project can build the image.
-    if (pulled || can_build) continue;
-    if (!args.get_bool("ignore-pull-failures")) return fail(pulled.error());
-    warn(pulled.error().message);
+    if (pulled) continue;
+    if (args.get_bool("ignore-pull-failures"))
+      warn(pulled.error().message);
+    else if (service.find("build"))
+      unbuilt.push_back(name);
+    else
+      return fail(pulled.error());
   }
-  return 0;
+  if (unbuilt.empty()) return 0;
+  return fail(Code::kNotFound, "failed to pull the images of these services: " + join(unbuilt, ", ") +
+                                   "\nBuild them with 'panal compose build " + join(unbuilt, " ") +
+                                   "', or skip them with --ignore-buildable.");
 }
 
 namespace {

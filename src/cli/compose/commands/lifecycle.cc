@@ -18,10 +18,15 @@
 namespace panal::compose {
 namespace {
 
-// Sends the same request for each selected container that is in one of `states`. `status` is the text that
-// reports each success, such as "Paused".
+// The texts that report an action on a container. As in Docker Compose, a pause has none for its start.
+struct ActionStatus {
+  std::string started = {};
+  std::string completed;
+};
+
+// Sends the same request for each selected container that is in one of `states`.
 Result<int> apply_to_containers(CommandContext& ctx, SelectionKind kind,
-                                std::initializer_list<std::string_view> states, const std::string& status,
+                                std::initializer_list<std::string_view> states, const ActionStatus& status,
                                 const std::function<Result<>(const std::string& id)>& request) {
   TRY(const ProjectState state, load_project_state(ctx, kind, ctx.args.positional));
   std::vector<ProjectContainer> containers = state.selection.containers;
@@ -29,8 +34,9 @@ Result<int> apply_to_containers(CommandContext& ctx, SelectionKind kind,
     return std::ranges::find(states, container.state) == states.end();
   });
   TRYV(for_each_parallel(ctx, containers, [&](const ProjectContainer& container) -> Result<> {
+    if (!status.started.empty()) ctx.report("Container", container.name, status.started);
     TRYV(request(container.id));
-    ctx.report("Container", container.name, status);
+    ctx.report("Container", container.name, status.completed);
     return {};
   }));
   return 0;
@@ -44,8 +50,13 @@ Result<> remove_images(const Context& ctx, const Project& project, const std::ve
     if (!selected.empty() && std::ranges::count(selected, service.key) == 0) continue;
     if (scope == "local" && service.value.find("image")) continue;
     const std::string image = service_image(project, service.key);
+    // The image may never have been built or pulled.
+    if (const auto found = ctx.client.images().inspect_raw(image);
+        !found && found.error().code == Code::kNotFound)
+      continue;
+    ctx.report("Image", image, "Removing");
     const auto result = ctx.client.images().remove(image);
-    // The image may never have been built or pulled. A conflict means that a container still uses it.
+    // A conflict means that a container still uses it.
     if (!result && result.error().code != Code::kNotFound && result.error().code != Code::kConflict)
       return fail(result.error());
     if (!result && result.error().code == Code::kConflict) warn("image " + image + " is in use");
@@ -59,6 +70,7 @@ template <class Api>
 void remove_resources(const Context& ctx, const Api& api, const std::string& kind,
                       const std::set<std::string>& names) {
   for (const std::string& name : names) {
+    ctx.report(kind, name, "Removing");
     if (const auto removed = ignore_not_found(api.remove(name)))
       ctx.report(kind, name, "Removed");
     else
@@ -160,17 +172,18 @@ Result<int> restart_command(CommandContext& ctx) {
 
 Result<int> kill_command(CommandContext& ctx) {
   const std::string signal = ctx.args.get("signal");
-  return apply_to_containers(ctx, SelectionKind::kKill, {"running", "paused", "restarting"}, "Killed",
+  return apply_to_containers(ctx, SelectionKind::kKill, {"running", "paused", "restarting"},
+                             {"Killing", "Killed"},
                              [&](const std::string& id) { return ctx.client.containers().kill(id, signal); });
 }
 
 Result<int> pause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, SelectionKind::kControl, {"running"}, "Paused",
+  return apply_to_containers(ctx, SelectionKind::kControl, {"running"}, {.completed = "Paused"},
                              [&](const std::string& id) { return ctx.client.containers().pause(id); });
 }
 
 Result<int> unpause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, SelectionKind::kControl, {"paused"}, "Unpaused",
+  return apply_to_containers(ctx, SelectionKind::kControl, {"paused"}, {.completed = "Unpaused"},
                              [&](const std::string& id) { return ctx.client.containers().unpause(id); });
 }
 

@@ -39,8 +39,8 @@ JsonArray port_publishers(std::vector<client::ContainerPort> ports) {
 }
 
 // Quotes the command, and shortens it to 20 characters with an ellipsis unless `no_trunc` is set.
-std::string format_command(const std::string& command, bool no_trunc = false) {
-  return "\"" + (no_trunc ? command : cli::ellipsize(command, 20)) + "\"";
+std::string format_command(const std::string& command, bool no_trunc) {
+  return cli::go_quote(no_trunc ? command : cli::ellipsize(command, 20));
 }
 
 // A container that `ps` shows.
@@ -50,23 +50,30 @@ struct ListedContainer {
 };
 
 // Returns the fields for --format json and for templates.
-Result<JsonObject> container_row(const Context& ctx, const ListedContainer& listed,
+Result<JsonObject> container_row(const CommandContext& ctx, const ListedContainer& listed,
                                  const std::string& project) {
   const auto& [container, summary] = listed;
   TRY(const client::ContainerDetails details, ctx.client.containers().inspect(container.id));
-  return JsonObject{{"Command", format_command(summary.command)},
+  const bool no_trunc = ctx.args.get_bool("no-trunc");
+  const JsonObject engine_row = cli::container_row(summary, no_trunc);
+  return JsonObject{{"Command", format_command(summary.command, no_trunc)},
+                    {"CreatedAt", engine_row.at("CreatedAt")},
                     {"ExitCode", details.exit_code},
                     {"Health", details.health},
-                    {"ID", container.id.substr(0, 12)},
+                    {"ID", engine_row.at("ID")},
                     {"Image", summary.image},
                     {"Labels", cli::labels_column(summary.labels)},
+                    {"LocalVolumes", engine_row.at("LocalVolumes")},
+                    {"Mounts", engine_row.at("Mounts")},
                     {"Name", container.name},
                     {"Names", container.name},
+                    {"Networks", engine_row.at("Networks")},
                     {"Ports", format_ports(summary)},
                     {"Project", project},
                     {"Publishers", port_publishers(summary.ports)},
                     {"RunningFor", cli::format_time_since(summary.created) + " ago"},
                     {"Service", container.service},
+                    {"Size", engine_row.at("Size")},
                     {"State", container.state},
                     {"Status", summary.status}};
 }
@@ -140,15 +147,16 @@ Result<int> ps_command(CommandContext& ctx) {
   for (const ListedContainer& listed : containers) {
     TRY(rows.emplace_back(), container_row(ctx, listed, state.project.name));
   }
-  const cli::ListSpec list_spec{.go_type = "*formatter.ContainerContext",
-                                .columns = {{"NAME", "Name"},
-                                            {"IMAGE", "Image"},
-                                            {"COMMAND", "Command"},
-                                            {"SERVICE", "Service"},
-                                            {"CREATED", "RunningFor"},
-                                            {"STATUS", "Status"},
-                                            {"PORTS", "Ports"}},
-                                .extra_columns = {{"CONTAINER ID", "ID"}, {"STATE", "State"}}};
+  const cli::ListSpec list_spec{
+      .go_type = "*formatter.ContainerContext",
+      .columns = {{"NAME", "Name"},
+                  {"IMAGE", "Image"},
+                  {"COMMAND", "Command"},
+                  {"SERVICE", "Service"},
+                  {"CREATED", "RunningFor"},
+                  {"STATUS", "Status"},
+                  {"PORTS", "Ports"}},
+      .extra_columns = {{"CONTAINER ID", "ID"}, {"CREATED AT", "CreatedAt"}, {"STATE", "State"}}};
   TRY(const std::string text, cli::format_list(list_spec, format, rows));
   std::fputs(text.c_str(), stdout);
   return 0;

@@ -101,6 +101,16 @@ Result<> add_short_syntax(YamlNode& service, std::string_view field, ShortSyntax
   return {};
 }
 
+// By default, the container gets a terminal if the client runs in one. With --tty, it also gets one without.
+bool wants_terminal(const Args& args) {
+  if (args.get_bool("no-TTY") || !args.get_bool("tty")) return false;
+  if (!args.has("tty")) return has_terminal();
+  // A terminal would echo piped input, and never report its end.
+  if (args.get_bool("detach") || !args.get_bool("interactive") || ::isatty(STDIN_FILENO)) return true;
+  warn("--tty is ignored, because the input device is not a TTY; add --interactive=false to get a terminal");
+  return false;
+}
+
 // Applies the flags of `run` to the in-memory definition of the service.
 Result<> apply_run_flags(YamlNode& service, const CommandContext& ctx, const Project& project) {
   const Args& args = ctx.args;
@@ -113,10 +123,10 @@ Result<> apply_run_flags(YamlNode& service, const CommandContext& ctx, const Pro
   move_capabilities(service, "cap_add", "cap_drop", args.get_list("cap-add"));
   move_capabilities(service, "cap_drop", "cap_add", args.get_list("cap-drop"));
 
-  if (args.get_bool("detach") || !has_terminal() || args.get_bool("no-TTY") || !args.get_bool("tty"))
-    service.erase("tty");
-  else
+  if (wants_terminal(args))
     service.at("tty") = YamlNode::boolean(true);
+  else
+    service.erase("tty");
   service.at("stdin_open") = YamlNode::boolean(args.get_bool("interactive"));
 
   // The service's regular container may already publish the ports.

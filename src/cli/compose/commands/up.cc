@@ -179,6 +179,9 @@ Result<int> up_command(CommandContext& ctx) {
   const std::string code_from = args.get("exit-code-from");
   if (!code_from.empty() && !project.find_service(code_from))
     return fail(Code::kNotFound, "no such service: " + code_from);
+  if (args.get_bool("watch")) {
+    TRY(options.images.always_built, select_watched_services(project, args.positional));
+  }
   Converger converger(ctx, project, std::move(options));
   TRYV(converger.create_resources());
   if (args.get_bool("no-start") || converger.services().empty()) return 0;
@@ -212,13 +215,11 @@ Result<int> create_command(CommandContext& ctx) {
 
 Result<int> watch_command(CommandContext& ctx) {
   TRY(const Project project, load_command_project(ctx, ctx.args.positional));
-  if (!has_watched_files(project))
-    return fail(
-        Code::kInvalid,
-        "none of the selected services is configured for watch, consider setting a 'develop' section");
+  TRY(const std::set<std::string> watched, select_watched_services(project, ctx.args.positional));
+  if (watched.empty()) return no_watched_service_error();
   if (!ctx.args.get_bool("no-up")) {
-    UpOptions options;
-    options.services = ctx.args.positional;
+    UpOptions options{.services = ctx.args.positional,
+                      .images = {.always_built = watched, .quiet_build = ctx.args.get_bool("quiet")}};
     Converger converger(ctx, project, std::move(options));
     TRYV(converger.create_resources());
     TRYV(converger.start());

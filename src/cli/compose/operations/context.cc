@@ -19,6 +19,14 @@ void Context::report(const std::string& kind, const std::string& name, const std
                status.c_str());
 }
 
+void Context::report_layer(const std::string& image, const std::string& layer,
+                           const std::string& status) const {
+  if (progress != ProgressMode::kJson) return;
+  const OutputLock output_lock;
+  std::fprintf(stderr, "%s\n",
+               dump(JsonObject{{"id", layer}, {"parent_id", "Image " + image}, {"text", status}}).c_str());
+}
+
 Result<> for_each_parallel(const Context& ctx, const std::vector<ProjectContainer>& containers,
                            const ContainerAction& action) {
   std::vector<Result<>> results(containers.size());

@@ -22,8 +22,12 @@ struct Context {
   bool all_resources = false;  // also creates the networks and volumes that no selected service uses
   size_t max_parallel = 0;     // 0 is unlimited
 
-  // Prints a line such as " Container shop-web-1  Started" to standard error.
+  // Prints a line such as " Container shop-web-1  Started" to standard error. An action is reported before it
+  // starts ("Starting") and when it is complete. Ansible takes the first of these for a change, so it must
+  // not be reported for a resource that stays as it is.
   void report(const std::string& kind, const std::string& name, const std::string& status) const;
+  // Prints a JSON event for a layer of an image that is being pulled. Ansible takes a download for a change.
+  void report_layer(const std::string& image, const std::string& layer, const std::string& status) const;
 };
 
 using ContainerAction = std::function<Result<>(const ProjectContainer&)>;

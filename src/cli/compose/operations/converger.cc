@@ -13,6 +13,24 @@
 
 namespace panal::compose {
 
+// A replacement is named "ID_NAME" until the old container is gone, with this many digits of that one's ID.
+constexpr size_t kReplacedIdLength = 12;
+
+// Returns the short ID of the container that `container` was created to replace, or "" if it has its final
+// name.
+static std::string replaced_id_of(const Project& project, const ProjectContainer& container) {
+  const std::string id = container.name.substr(0, kReplacedIdLength);
+  const std::string name = service_container_name(project, container.service, container.number);
+  return container.name == id + "_" + name ? id : "";
+}
+
+static void warn_about_ignored_fields(const YamlNode& service, const std::string& name) {
+  const YamlNode& check = field_or_empty(service, "healthcheck");
+  if (check.find("start_interval") && !check.find("start_period"))
+    warn("services." + name +
+         ".healthcheck.start_interval has no effect without start_period, unless the image sets one");
+}
+
 Result<> Converger::create_resources() {
   TRYV(refresh_selection());
   for (const auto& [name, count] : options_.scale)
@@ -210,12 +228,14 @@ DesiredService Converger::desired_state(const std::string& name, RecreatePolicy 
 
 // Removes, recreates and creates containers until the service matches its definition. It starts none.
 Result<> Converger::converge_service(const std::string& name, RecreatePolicy policy) {
+  TRYV(remove_unused_replacements(name));
   const ContainerChanges changes = plan_container_changes(containers_[name], desired_state(name, policy));
   // Nothing is stopped for a container that is known not to work.
   if (!changes.recreate.empty() || !changes.create.empty()) {
     TRYV(check_supported_fields(service_node(name), name));
     TRYV(check_container_references(service_node(name), name, container_refs_));
     if (options_.start_containers) TRYV(check_startable(project_, name));
+    warn_about_ignored_fields(service_node(name), name);
   }
   TRYV(for_each_parallel(ctx_, changes.remove, [&](const ProjectContainer& container) -> Result<> {
     TRYV(stop_container(ctx_, project_, container, options_.stop));
@@ -223,8 +243,10 @@ Result<> Converger::converge_service(const std::string& name, RecreatePolicy pol
   }));
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
   std::multimap<int, ContainerRef> by_number;
-  for (const ProjectContainer& container : changes.keep)
-    by_number.emplace(container.number, ContainerRef{container.id, container.name});
+  for (const ProjectContainer& container : changes.keep) {
+    TRY(const ContainerRef kept, keep_container(container));
+    by_number.emplace(container.number, kept);
+  }
   for (const ProjectContainer& old : changes.recreate) {
     TRY(const ContainerRef created, create_container(name, old.number, &old));
     by_number.emplace(old.number, created);
@@ -239,6 +261,39 @@ Result<> Converger::converge_service(const std::string& name, RecreatePolicy pol
   refs.clear();
   for (const auto& [number, container] : by_number) refs.push_back(container);
   return {};
+}
+
+// An interrupted command can leave both a container and its replacement, which has then never run.
+Result<> Converger::remove_unused_replacements(const std::string& name) {
+  std::vector<ProjectContainer>& containers = containers_[name];
+  for (const ProjectContainer& container : std::vector(containers)) {
+    const std::string replaced = replaced_id_of(project_, container);
+    const auto is_replaced = [&](const ProjectContainer& other) { return other.id.starts_with(replaced); };
+    if (replaced.empty() || container.state != "created" || std::ranges::none_of(containers, is_replaced))
+      continue;
+    TRYV(remove_container(ctx_, container));
+    std::erase_if(containers, [&](const ProjectContainer& other) { return other.id == container.id; });
+  }
+  return {};
+}
+
+// Reports a container that is up to date, and gives it its final name if an interrupted command did not.
+Result<ContainerRef> Converger::keep_container(const ProjectContainer& container) {
+  ContainerRef out{container.id, container.name};
+  if (!replaced_id_of(project_, container).empty()) {
+    const std::string name = container.name.substr(kReplacedIdLength + 1);
+    ctx_.report("Container", name, "Recreate");
+    const Result<> renamed = ctx_.client.containers().rename(container.id, name);
+    if (!renamed && renamed.error().code != Code::kConflict) return fail(renamed.error());
+    if (renamed) {
+      out.name = name;
+      ctx_.report("Container", name, "Recreated");
+    } else {
+      warn("container " + container.name + " keeps its temporary name: " + renamed.error().message);
+    }
+  }
+  if (container.is_running()) ctx_.report("Container", out.name, "Running");
+  return out;
 }
 
 // Stops the services that depend on `name` with `restart: true`, before its containers are replaced. start()
@@ -278,7 +333,9 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
     }
   }
   TRY(const JsonObject body, make_container_request(project_, service, params, container_refs_));
-  const std::string initial_name = replaced ? replaced->id.substr(0, 12) + "_" + params.name : params.name;
+  const std::string initial_name =
+      replaced ? replaced->id.substr(0, kReplacedIdLength) + "_" + params.name : params.name;
+  ctx_.report("Container", params.name, replaced ? "Recreate" : "Creating");
   auto result = ctx_.client.containers().create(body, initial_name, service.text_of("platform"));
   if (!result && result.error().code == Code::kConflict && replica_count(name) > 1 &&
       !service.text_of("container_name").empty())
@@ -286,7 +343,7 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
         "\nTo scale the service " + name + ", remove its container_name from the Compose file.";
   TRY(const client::WriteResult created, std::move(result));
   if (replaced) {
-    TRYV(stop_container(ctx_, project_, *replaced, options_.stop));
+    TRYV(stop_without_report(ctx_, project_, *replaced, options_.stop));
     TRYV(ignore_not_found(ctx_.client.containers().remove(replaced->id, {.force = true})));
     TRYV(ctx_.client.containers().rename(created.id, params.name));
   }

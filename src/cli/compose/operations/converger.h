@@ -57,6 +57,8 @@ class Converger {
   Result<> handle_orphans();
   Result<> converge_all();
   Result<> converge_service(const std::string& service, RecreatePolicy policy);
+  Result<> remove_unused_replacements(const std::string& service);
+  Result<ContainerRef> keep_container(const ProjectContainer& container);
   DesiredService desired_state(const std::string& service, RecreatePolicy policy);
   // Adds the config hashes that Compose 5 and earlier Panal releases compute, to recognize their containers.
   void add_other_hashes(const std::string& service, DesiredService& desired);

@@ -80,7 +80,6 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
   add_list("cache_to", "--cache-to");
   add_list("extra_hosts", "--add-host");
   add_list("tags", "--tag");
-  add_list("platforms", "--platform");
   add_list("ssh", "--ssh");
   add_list("entitlements", "--allow");
   if (is_enabled(build, "privileged")) add_flag(argv, "--allow", "security.insecure");
@@ -101,19 +100,25 @@ std::optional<Duration> pull_period(const YamlNode& service) {
 // Pulls an image that `service` runs or mounts. An empty `platform` selects the default one.
 Result<> pull_image_for(const Context& ctx, const Project& project, const std::string& service,
                         const std::string& image, std::string platform, bool is_quiet) {
+  const bool is_reported = !is_quiet || ctx.dry_run || ctx.progress == ProgressMode::kJson;
+  if (is_reported) ctx.report("Image", image, "Pulling");
   if (ctx.dry_run) {
     ctx.report("Image", image, "Pulled");
     return {};
   }
   if (platform.empty()) platform = project.variable("DOCKER_DEFAULT_PLATFORM");
+  std::map<std::string, std::string> statuses;  // by layer
+  const auto report_layer = [&](const std::string& layer, const std::string& status) {
+    if (std::exchange(statuses[layer], status) != status) ctx.report_layer(image, layer, status);
+  };
   const StatusLineGuard status_line;
   const auto pulled = cli::pull_image(ctx.client, ctx.config, image, platform, /*all_tags=*/false, stderr,
-                                      is_quiet || ctx.progress != ProgressMode::kText);
+                                      is_quiet || ctx.progress != ProgressMode::kText, report_layer);
   if (!pulled) {
     cli::print_error(pulled.error().message);
     return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
   }
-  if (ctx.progress == ProgressMode::kJson) ctx.report("Image", image, "Pulled");
+  if (is_reported) ctx.report("Image", image, "Pulled");
   return {};
 }
 
@@ -145,6 +150,27 @@ Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& 
   return {};
 }
 
+Result<> ImageBuilder::add_platforms(const std::string& service, BuildArgv& argv) const {
+  const YamlNode& definition = *project_.find_service(service);
+  std::vector<std::string> platforms;
+  for (const YamlNode& item : field_or_empty(*definition.find("build"), "platforms").items)
+    platforms.push_back(item.text);
+  // The loader has applied DOCKER_DEFAULT_PLATFORM.
+  const std::string wanted = definition.text_of("platform");
+  const bool is_listed = wanted.empty() || platforms.empty() || std::ranges::count(platforms, wanted) > 0;
+  // The nodes of a stack choose their own platforms.
+  if (!is_listed && project_.dialect == Dialect::kCompose)
+    return fail(
+        Code::kInvalid,
+        "service \"" + service + "\" build configuration does not support platform: " + wanted +
+            "\nAdd it to build.platforms, or change the service's platform or DOCKER_DEFAULT_PLATFORM.");
+  // Without a platform, the daemon builds for its own.
+  if (platforms_ == BuildPlatforms::kLocal && platforms.size() > 1) platforms.clear();
+  if (platforms.empty() && !wanted.empty()) platforms.push_back(wanted);
+  for (const std::string& platform : platforms) add_flag(argv, "--platform", platform);
+  return {};
+}
+
 Result<> ImageBuilder::build(const std::string& service) {
   // The service is marked before its build, which also ends a cycle of additional contexts.
   if (!started_.insert(service).second) return {};
@@ -158,8 +184,7 @@ Result<> ImageBuilder::build(const std::string& service) {
   add_flag(argv, "--label", label::kService + "=" + service);
   add_flag(argv, "--label", label::kVersion + "=" + label::kComposeVersion);
   add_flags(argv, build);
-  const std::string platform = project_.find_service(service)->text_of("platform");
-  if (!platform.empty() && !build.find("platforms")) add_flag(argv, "--platform", platform);
+  TRYV(add_platforms(service, argv));
   add_limits(argv, build);
   std::vector<std::string> environment = add_secrets(argv, build, project_);
   // Docker Compose prints the progress to standard output, unlike `docker build`.
@@ -175,6 +200,9 @@ Result<> ImageBuilder::build(const std::string& service) {
   if (!text && context.starts_with('/') && !file.starts_with('/')) file = context + "/" + file;
   add_flag(argv, "--file", file);
   argv.push_back(context);
+  const bool is_reported =
+      ctx_.dry_run || std::ranges::count(flags_, "--quiet") + std::ranges::count(flags_, "--check") == 0;
+  if (is_reported) ctx_.report("Image", image, "Building");
   if (ctx_.dry_run) {
     ctx_.report("Image", image, "Built");
     return {};
@@ -184,8 +212,7 @@ Result<> ImageBuilder::build(const std::string& service) {
     return fail(Code::kCancelled, kBuildInterrupted,
                 "the build of service \"" + service + "\" was interrupted");
   if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
-  if (std::ranges::count(flags_, "--quiet") + std::ranges::count(flags_, "--check") == 0)
-    ctx_.report("Image", image, "Built");
+  if (is_reported) ctx_.report("Image", image, "Built");
   return {};
 }
 
@@ -204,7 +231,7 @@ class ImageProvider {
       : ctx_(ctx),
         project_(project),
         options_(options),
-        builder_(ctx, project, quiet_build_flags(options.quiet_build)) {}
+        builder_(ctx, project, quiet_build_flags(options.quiet_build), BuildPlatforms::kLocal) {}
 
   bool can_build(const std::string& name) const {
     return options_.allow_build && service(name).find("build");
@@ -215,24 +242,31 @@ class ImageProvider {
   Result<> ensure(const std::string& name) {
     const std::string image = tagged_service_image(project_, name);
     const PullPolicy policy = policy_of(name);
-    if (can_build(name) && (options_.force_build || policy == PullPolicy::kBuild)) return build(name);
-    // Another service has the same image, and it has just been built or pulled.
-    if (updated_.contains(image)) return {};
+    const bool must_build =
+        options_.force_build || options_.always_built.contains(name) || policy == PullPolicy::kBuild;
+    if (can_build(name) && must_build) return build(name);
     TRY(const LocalImage local, inspect(service_image(project_, name)));
+    const std::string platform = service(name).text_of("platform");
+    bool is_present = !local.id.empty();
+    if (is_present && !platform.empty()) {
+      TRY(is_present, has_service_image(ctx_, project_, name));
+    }
+    // Another service has the same image, and it has just been built or pulled.
+    if (updated_.contains(image) && (is_present || ctx_.dry_run)) return {};
     const std::optional<Duration> period = options_.pull ? std::nullopt : pull_period(service(name));
-    const bool is_due =
-        !local.id.empty() && period && has_elapsed(cli::wall_time_now(), local.tagged, *period);
-    if (!local.id.empty() && policy != PullPolicy::kAlways && !is_due) return {};
+    const bool is_due = is_present && period && has_elapsed(cli::wall_time_now(), local.tagged, *period);
+    if (is_present && policy != PullPolicy::kAlways && !is_due) return {};
+    const std::string missing =
+        "no such image: " + service_image(project_, name) + (platform.empty() ? "" : " for " + platform);
     if (policy == PullPolicy::kNever && can_build(name)) return build(name);
     if (policy == PullPolicy::kNever)
-      return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
-                                       "; the pull policy is \"never\", so pull or load the image first");
+      return fail(Code::kNotFound,
+                  missing + "; the pull policy is \"never\", so pull or load the image first");
     // Without `image`, the name is generated from the project and the service, so there is nothing to pull.
     if (!service(name).find("image")) {
       if (can_build(name)) return build(name);
-      if (!local.id.empty()) return {};
-      return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
-                                       "; build it first, or run the command without --no-build");
+      if (is_present) return {};
+      return fail(Code::kNotFound, missing + "; build it first, or run the command without --no-build");
     }
     // The pull is quiet if a build can replace it.
     const auto pulled = pull_image(ctx_, project_, name, can_build(name) || options_.quiet_pull);
@@ -326,6 +360,17 @@ Result<> pull_image(const Context& ctx, const Project& project, const std::strin
   const client::ImageReference reference = client::split_reference(tagged_service_image(project, service));
   (void)ctx.client.images().tag(image, reference.repository, reference.tag);
   return {};
+}
+
+Result<bool> has_service_image(const Context& ctx, const Project& project, const std::string& service) {
+  // The request needs both an operating system and an architecture.
+  const std::string platform = project.find_service(service)->text_of("platform");
+  client::PlatformList platforms;
+  if (!platform.empty() && platform != "linux")
+    platforms.push_back(platform.contains('/') ? platform : "linux/" + platform);
+  const auto found = ctx.client.images().inspect_raw(service_image(project, service), platforms);
+  if (!found && found.error().code != Code::kNotFound) return fail(found.error());
+  return found.has_value();
 }
 
 std::string tagged_service_image(const Project& project, const std::string& service) {

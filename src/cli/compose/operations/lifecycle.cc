@@ -7,27 +7,32 @@ namespace panal::compose {
 
 constexpr size_t kMaxArchiveOverheadBytes = 1 << 20;  // the headers and padding around one file
 
-Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook) {
-  if (ctx.dry_run) return {};
-  const JsonObject request{{"AttachStdout", true},
-                           {"AttachStderr", true},
-                           {"User", hook.text_of("user")},
-                           {"WorkingDir", hook.text_of("working_dir")},
-                           {"Privileged", is_enabled(hook, "privileged")},
-                           {"Env", to_env_list(hook.find("environment"))},
-                           {"Cmd", to_string_array(hook.find("command"))}};
+Result<int> run_in_container(const Context& ctx, const ProjectContainer& container, JsonObject request) {
+  request["AttachStdout"] = true;
+  request["AttachStderr"] = true;
   TRY(const std::string id, ctx.client.execs().create(container.id, request));
   LogDecoder decoder(container.name + " ->");
   const auto print = [&](std::string_view data) {
     decoder.feed(data);
     return true;
   };
-  // A hook has no input, so the connection needs no upgrade.
+  // The command has no input, so the connection needs no upgrade.
   TRYV(ctx.client.stream("POST", client::object_path("exec", id, "start"), print,
                          R"({"Detach":false,"Tty":false})"));
   TRY(const client::ExecDetails exec, ctx.client.execs().inspect(id));
-  if (exec.exit_code == 0) return {};
-  return fail(Code::kInternal, "hook exited with status " + std::to_string(exec.exit_code));
+  return exec.exit_code;
+}
+
+Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook) {
+  if (ctx.dry_run) return {};
+  const JsonObject request{{"User", hook.text_of("user")},
+                           {"WorkingDir", hook.text_of("working_dir")},
+                           {"Privileged", is_enabled(hook, "privileged")},
+                           {"Env", to_env_list(hook.find("environment"))},
+                           {"Cmd", to_string_array(hook.find("command"))}};
+  TRY(const int code, run_in_container(ctx, container, request));
+  if (code == 0) return {};
+  return fail(Code::kInternal, container.service + " hook exited with status " + std::to_string(code));
 }
 
 // Runs the service's hooks in `field`, which is "post_start" or "pre_stop", until one fails. An orphan has no
@@ -41,23 +46,17 @@ static Result<> run_hooks(const Context& ctx, const Project& project, const Proj
   return {};
 }
 
-Result<> copy_into_container(const Context& ctx, const std::string& id,
-                             const std::vector<InjectedFile>& files) {
+Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
+                      const std::string& id) {
+  TRY(const std::vector<InjectedFile> files, injected_files(project, service));
   if (files.empty()) return {};
   std::vector<cli::TarFile> entries;
   entries.reserve(files.size());
   for (const InjectedFile& file : files)
     // The archive is extracted at the container's root, so the paths lose their leading slash.
-    entries.push_back(
-        {file.path.substr(1), file.content, file.mode, file.uid, file.gid, file.mtime, file.is_directory});
+    entries.push_back({file.path.substr(1), file.content, file.mode, file.uid, file.gid});
   TRY(const std::string archive, cli::make_tar(entries));
   return ctx.client.containers().put_archive(id, archive);
-}
-
-Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
-                      const std::string& id) {
-  TRY(const std::vector<InjectedFile> files, injected_files(project, service));
-  return copy_into_container(ctx, id, files);
 }
 
 static Result<bool> is_injected_file_outdated(const Context& ctx, const std::string& id,
@@ -97,8 +96,8 @@ Result<> check_startable(const Project& project, const std::string& service) {
   return {};
 }
 
-Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container) {
-  TRYV(check_startable(project, container.service));
+static Result<> start_without_announcement(const Context& ctx, const Project& project,
+                                           const ProjectContainer& container) {
   // An orphan has no service, and therefore no files to inject.
   if (const YamlNode* service = project.find_service(container.service))
     TRYV(inject_files(ctx, project, *service, container.id));
@@ -107,13 +106,38 @@ Result<> start_container(const Context& ctx, const Project& project, const Proje
   return run_hooks(ctx, project, container, "post_start");
 }
 
-Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
-                        const client::StopOptions& options) {
+Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container) {
+  TRYV(check_startable(project, container.service));
+  ctx.report("Container", container.name, "Starting");
+  return start_without_announcement(ctx, project, container);
+}
+
+Result<> stop_without_report(const Context& ctx, const Project& project, const ProjectContainer& container,
+                             const client::StopOptions& options) {
   if (!container.is_active()) return {};
   // A paused or restarting container is active too, but it cannot run a hook.
   if (container.is_running()) TRYV(run_hooks(ctx, project, container, "pre_stop"));
-  TRYV(ignore_not_found(ctx.client.containers().stop(container.id, options)));
+  return ignore_not_found(ctx.client.containers().stop(container.id, options));
+}
+
+Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
+                        const client::StopOptions& options) {
+  if (container.is_active()) ctx.report("Container", container.name, "Stopping");
+  TRYV(stop_without_report(ctx, project, container, options));
   ctx.report("Container", container.name, "Stopped");
+  return {};
+}
+
+Result<> restart_containers(const Context& ctx, const Project& project,
+                            const std::vector<ProjectContainer>& containers,
+                            const client::StopOptions& options) {
+  for (const ProjectContainer& container : containers) TRYV(check_startable(project, container.service));
+  TRYV(for_each_parallel(ctx, containers, [&](const ProjectContainer& container) {
+    ctx.report("Container", container.name, "Restarting");
+    return stop_without_report(ctx, project, container, options);
+  }));
+  for (const ProjectContainer& container : containers)
+    TRYV(start_without_announcement(ctx, project, container));
   return {};
 }
 
@@ -131,6 +155,7 @@ Result<> stop_dependents_first(const Context& ctx, const Project& project,
 Result<> remove_container(const Context& ctx, const ProjectContainer& container, AnonymousVolumes volumes) {
   const client::ContainerRemoveOptions options{.force = true,
                                                .volumes = volumes == AnonymousVolumes::kRemove};
+  ctx.report("Container", container.name, "Removing");
   TRYV(ignore_not_found(ctx.client.containers().remove(container.id, options)));
   ctx.report("Container", container.name, "Removed");
   return {};

@@ -15,6 +15,13 @@ Result<> start_container(const Context& ctx, const Project& project, const Proje
 // hook fails, the container keeps running.
 Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
                         const client::StopOptions& options);
+// Like stop_container(), as a step of another action that the caller reports.
+Result<> stop_without_report(const Context& ctx, const Project& project, const ProjectContainer& container,
+                             const client::StopOptions& options);
+// Stops the containers concurrently and then starts them, with the hooks of both.
+Result<> restart_containers(const Context& ctx, const Project& project,
+                            const std::vector<ProjectContainer>& containers,
+                            const client::StopOptions& options);
 // Stops containers in reverse dependency order. Containers at the same depth stop concurrently.
 Result<> stop_dependents_first(const Context& ctx, const Project& project,
                                const std::vector<ProjectContainer>& containers,
@@ -26,8 +33,6 @@ Result<> remove_container(const Context& ctx, const ProjectContainer& container,
                           AnonymousVolumes volumes = AnonymousVolumes::kKeep);
 Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers);
 
-Result<> copy_into_container(const Context& ctx, const std::string& id,
-                             const std::vector<InjectedFile>& files);
 // Copies the secrets and configs that come from a variable or from inline content into a container.
 Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
                       const std::string& id);
@@ -35,6 +40,8 @@ Result<> inject_files(const Context& ctx, const Project& project, const YamlNode
 // container has written to or deleted since then says nothing about what was injected, and is skipped.
 bool has_outdated_files(const Context& ctx, const ProjectContainer& container,
                         const std::vector<InjectedFile>& files);
+// Runs the command of an exec `request`, prints its output and returns its exit code.
+Result<int> run_in_container(const Context& ctx, const ProjectContainer& container, JsonObject request);
 // Runs one command of `post_start`, `pre_stop` or a watch rule in the container, and prints its output. A
 // nonzero exit code is an error.
 Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook);

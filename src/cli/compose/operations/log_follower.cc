@@ -69,6 +69,10 @@ Result<> LogFollower::start_logs(const LogStart& start) {
 Result<> LogFollower::start_attached() {
   TRY(const std::vector<ProjectContainer> containers, list_containers());
   const std::lock_guard lock(mutex_);
+  std::vector<std::string> shown;
+  for (const ProjectContainer& container : containers)
+    if (!options_.muted.contains(container.service)) shown.push_back(containers_[container.id].name);
+  if (!shown.empty()) print_line("Attaching to " + join(shown, ", "));
   for (const ProjectContainer& container : containers) {
     TrackedContainer& tracked = containers_[container.id];
     tracked.is_expected = !tracked.is_running;

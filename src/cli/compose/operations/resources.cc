@@ -74,6 +74,7 @@ Result<std::set<std::string>> remove_network(const Context& ctx, const Project& 
     TRYV(ctx.client.networks().disconnect(name, container.id, /*force=*/true));
     disconnected.insert(container.service);
   }
+  ctx.report("Network", name, "Removing");
   TRYV(ignore_not_found(ctx.client.networks().remove(name)));
   ctx.report("Network", name, "Removed");
   return disconnected;
@@ -117,6 +118,7 @@ Result<EnsuredNetwork> ensure_network(const Context& ctx, const Project& project
     if (!is_outdated) return out;
     TRY(out.disconnected, remove_network(ctx, project, name, options));
   }
+  ctx.report("Network", name, "Creating");
   TRYV(ctx.client.networks().create(make_network_request(project, network.key, sha256_hex)));
   ctx.report("Network", name, "Created");
   return out;
@@ -139,8 +141,11 @@ Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEnt
     TRYV(check_users_may_stop("volume " + name, containers, options));
     TRYV(stop_dependents_first(ctx, project, containers, options.stop));
     TRYV(remove_containers(ctx, containers));
+    ctx.report("Volume", name, "Removing");
     TRYV(ignore_not_found(ctx.client.volumes().remove(name)));
+    ctx.report("Volume", name, "Removed");
   }
+  ctx.report("Volume", name, "Creating");
   TRYV(ctx.client.volumes().create(request));
   ctx.report("Volume", name, "Created");
   return {};

@@ -148,21 +148,23 @@ class StartupScheduler {
         record(met.error());
         continue;
       }
-      if (!met) warn("optional dependency \"" + gate.service + "\" failed to start: " + met.error().message);
+      if (!met) report_skipped(gate.service, met.error());
       if (--pending_[waiter.service] == 0) ready_.push_back(waiter.service);
     }
     return true;
   }
 
+  void report_skipped(const std::string& service, const Error& error) {
+    const std::string reason = "optional dependency \"" + service + "\" failed to start";
+    for (const ProjectContainer& container : containers_[service])
+      ctx_.report("Container", container.name, "Skipped: " + reason);
+    warn(reason + ": " + error.message);
+  }
+
   Result<> start(const std::vector<ProjectContainer>& containers) const {
-    if (options_.restart && !containers.empty()) {
-      TRYV(check_startable(project_, containers.front().service));
-      TRYV(for_each_parallel(ctx_, containers, [&](const ProjectContainer& container) {
-        return stop_container(ctx_, project_, container, *options_.restart);
-      }));
-    }
+    if (options_.restart) return restart_containers(ctx_, project_, containers, *options_.restart);
     for (const ProjectContainer& container : containers)
-      if (options_.restart || !container.is_running()) TRYV(start_container(ctx_, project_, container));
+      if (!container.is_running()) TRYV(start_container(ctx_, project_, container));
     return {};
   }
 

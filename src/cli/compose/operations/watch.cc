@@ -1,181 +1,98 @@
 #include "cli/compose/operations/watch.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
-#include <set>
+#include <deque>
 
-#include "base/fd.h"
-#include "base/text.h"
 #include "cli/compose/operations/converger.h"
-#include "cli/compose/operations/images.h"
+#include "cli/compose/operations/file_sync.h"
 #include "cli/compose/operations/lifecycle.h"
-#include "cli/compose/operations/local_files.h"
-#include "cli/compose/output/log_printer.h"
 #include "client/images.h"
-#include "compose/plan/convert.h"
 #include "compose/spec/map_index.h"
-#include "dockerfile/ignore.h"
 
 namespace panal::compose {
 namespace {
 
-namespace fs = std::filesystem;
-// The modification time and size of each file, by its path relative to the rule's path. A directory has the
-// same stamp for as long as it exists.
-using FileStamps = std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;
-
 constexpr auto kScanInterval = std::chrono::milliseconds(500);
-constexpr size_t kMaxSyncedFileBytes = 1 << 30;
 
-Result<PathPatterns> parse_watch_patterns(const YamlNode& rule, std::string_view field) {
-  PathPatterns out;
-  for (const YamlNode& item : field_or_empty(rule, field).items) TRYV(out.add(item.text));
-  return out;
+void print_watch_message(const std::string& text) {
+  const OutputLock output_lock;
+  std::fprintf(stderr, "%s\n", text.c_str());
 }
 
-// Selects the files that a rule watches. It excludes .git, the rule's `ignore` patterns and the build
-// context's .dockerignore patterns.
-struct WatchFilter {
-  PathPatterns ignored;       // relative to the rule's path
-  PathPatterns included;      // empty includes everything
-  std::string context;        // the build context, or empty
-  PathPatterns dockerignore;  // relative to the build context
-};
-
-Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& rule) {
-  WatchFilter out;
-  TRY(out.ignored, parse_watch_patterns(rule, "ignore"));
-  TRYV(out.ignored.add(".git"));
-  TRY(out.included, parse_watch_patterns(rule, "include"));
-  const YamlNode* context = find_path(service, {"build", "context"});
-  // Only a local build context, whose path is absolute, has a .dockerignore file to read.
-  if (!context || !context->text.starts_with('/')) return out;
-  const auto text = read_project_file(context->text + "/.dockerignore");
-  if (!text) return out;
-  out.context = context->text;
-  TRY(out.dockerignore, PathPatterns::parse(*text));
-  return out;
+const std::vector<YamlNode>& watch_rules_of(const YamlNode& service) {
+  return field_or_empty(field_or_empty(service, "develop"), "watch").items;
 }
 
-// One entry of a service's `develop.watch` list, with the state of its files at the last scan.
-class WatchRule {
+// Performs the action of one rule whenever its files change.
+class RuleWatcher {
  public:
-  WatchRule(std::string service, const YamlNode& rule, WatchFilter filter)
-      : service_(std::move(service)), rule_(rule), filter_(std::move(filter)) {
-    stamps_ = scan();
+  RuleWatcher(const Context& ctx, const Project& project, const WatchOptions& options, WatchRule rule)
+      : ctx_(ctx), project_(project), options_(options), rule_(std::move(rule)), sync_(ctx, rule_) {}
+  RuleWatcher(const RuleWatcher&) = delete;
+  RuleWatcher& operator=(const RuleWatcher&) = delete;
+
+  const std::string& service() const { return rule_.service(); }
+
+  // Performs the initial sync. Without one, it only reports the bind mounts that the rule leaves alone.
+  Result<> start() {
+    if (!rule_.syncs()) return {};
+    TRY(std::vector<ProjectContainer> containers, list_containers());
+    if (!rule_.has_initial_sync()) return sync(containers, {});
+    TRYV(sync(containers, {.updated = rule_.all_files()}));
+    std::erase_if(containers, [](const ProjectContainer& container) { return !container.is_running(); });
+    return reload(containers);
   }
 
-  const std::string& service() const { return service_; }
-  std::string action() const { return rule_.text_of("action"); }
-  const YamlNode* hook() const { return rule_.find("exec"); }
-  bool has_initial_sync() const { return is_enabled(rule_, "initial_sync"); }
-
-  // Returns the files that were added, modified or deleted since the last call.
-  std::set<std::string> poll_changes() {
-    FileStamps current = scan();
-    std::set<std::string> out;
-    for (const auto& [path, stamp] : current) {
-      const auto previous = stamps_.find(path);
-      if (previous == stamps_.end() || previous->second != stamp) out.insert(path);
-    }
-    for (const auto& [path, stamp] : stamps_) {
-      if (!current.contains(path)) out.insert(path);
-    }
-    stamps_ = std::move(current);
-    return out;
-  }
-  std::set<std::string> all_files() const {
-    std::set<std::string> out;
-    for (const auto& [path, stamp] : stamps_) out.insert(path);
-    return out;
-  }
-  std::string source_of(const std::string& path) const {
-    return rule_.text_of("path") + (path.empty() ? "" : "/" + path);
-  }
-  std::string target_of(const std::string& path) const {
-    return rule_.text_of("target") + (path.empty() ? "" : "/" + path);
+  Result<> poll() {
+    const FileChanges changes = rule_.poll_changes();
+    if (changes.empty() && !sync_.has_postponed_deletions()) return {};
+    if (rule_.rebuilds()) return rebuild();
+    // Stopped containers count, too: the change may correct what has made the service exit.
+    TRY(const std::vector<ProjectContainer> containers, list_containers());
+    if (!changes.empty() && rule_.syncs()) TRYV(sync(containers, changes));
+    if (!changes.empty()) TRYV(reload(containers));
+    return sync_.apply_postponed_deletions(containers);
   }
 
  private:
-  // Returns the stamps of all files that the rule watches. If the rule's path is a regular file, its key is
-  // the empty string.
-  FileStamps scan() const {
-    FileStamps out;
-    std::error_code error;
-    const fs::path root = rule_.text_of("path");
-    if (fs::is_regular_file(root, error))
-      out[""] = {fs::last_write_time(root, error), fs::file_size(root, error)};
-    fs::recursive_directory_iterator entry(root, fs::directory_options::skip_permission_denied, error);
-    for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
-      const std::string path = entry->path().lexically_relative(root).string();
-      const bool excluded = is_excluded(path, *entry);
-      std::error_code ignored_error;
-      const bool is_included = filter_.included.empty() || filter_.included.matches(path);
-      if (entry->is_directory(ignored_error)) {
-        if (!excluded && is_included && action().starts_with("sync")) out[path] = {};
-        // An excluded directory is still scanned if a "!" pattern may include a file in it.
-        if (excluded && !filter_.ignored.may_include_descendant(path) &&
-            !filter_.dockerignore.may_include_descendant(path_in_context(*entry)))
-          entry.disable_recursion_pending();
-        continue;
-      }
-      if (excluded || !is_included || !entry->is_regular_file(ignored_error)) continue;
-      out[path] = {entry->last_write_time(ignored_error), entry->file_size(ignored_error)};
-    }
-    return out;
+  Result<std::vector<ProjectContainer>> list_containers() const {
+    return list_service_containers(ctx_, project_.name, service());
   }
 
-  // Returns the path relative to the build context, as the .dockerignore patterns need it, or an empty string
-  // if the path is outside the context.
-  std::string path_in_context(const fs::path& full_path) const {
-    const std::string path =
-        filter_.context.empty() ? "" : full_path.lexically_relative(filter_.context).string();
-    return path.starts_with("..") ? "" : path;
-  }
-
-  bool is_excluded(const std::string& path, const fs::path& full_path) const {
-    if (filter_.ignored.matches(path)) return true;
-    const std::string context_path = path_in_context(full_path);
-    return !context_path.empty() && filter_.dockerignore.matches(context_path);
-  }
-
-  std::string service_;
-  const YamlNode& rule_;
-  WatchFilter filter_;
-  FileStamps stamps_;
-};
-
-class WatchActions {
- public:
-  WatchActions(const Context& ctx, const Project& project, const WatchOptions& options)
-      : ctx_(ctx), project_(project), options_(options) {}
-
-  Result<> handle(const WatchRule& rule, const std::set<std::string>& changes) {
-    // The actions are rebuild, restart, sync, sync+restart and sync+exec.
-    const std::string action = rule.action();
-    if (action == "rebuild") return rebuild(rule.service());
-    TRY(std::vector<ProjectContainer> containers,
-        list_service_containers(ctx_, project_.name, rule.service()));
-    std::erase_if(containers, [](const ProjectContainer& container) { return !container.is_running(); });
+  Result<> sync(const std::vector<ProjectContainer>& containers, const FileChanges& changes) {
+    size_t count = 0;
     for (const ProjectContainer& container : containers) {
-      if (action.starts_with("sync")) TRYV(sync(rule, changes, container));
-      if (action == "sync+exec" && rule.hook()) TRYV(run_hook(ctx_, container, *rule.hook()));
-      if (action.ends_with("restart")) {
-        TRYV(ctx_.client.containers().restart(container.id));
-        ctx_.report("Container", container.name, "Restarted");
-      }
+      TRY(const size_t applied, sync_.apply(container, changes));
+      count = std::max(count, applied);
     }
+    if (count > 0)
+      print_watch_message(
+          fmt::format("Syncing service \"{}\" after {} changes were detected", service(), count));
     return {};
   }
 
- private:
-  // Builds the service's image, recreates the containers that are then outdated, and starts the service.
-  Result<> rebuild(const std::string& service) {
-    TRYV(ImageBuilder(ctx_, project_, quiet_build_flags(options_.quiet_build)).build(service));
-    Converger converger(ctx_, project_, {.services = {service}, .include_dependencies = false});
+  // Runs the rule's command or restarts the containers, if its action includes that.
+  Result<> reload(const std::vector<ProjectContainer>& containers) const {
+    for (const ProjectContainer& container : containers)
+      if (rule_.hook() && container.is_running()) TRYV(run_hook(ctx_, container, *rule_.hook()));
+    if (!rule_.restarts() || containers.empty()) return {};
+    for (const ProjectContainer& container : containers) {
+      ctx_.report("Container", container.name, "Restarting");
+      TRYV(ctx_.client.containers().restart(container.id));
+      ctx_.report("Container", container.name, "Restarted");
+    }
+    print_watch_message("service(s) [\"" + service() + "\"] restarted");
+    return {};
+  }
+
+  // Builds the service's image and replaces its containers, even if the image is the same.
+  Result<> rebuild() const {
+    Converger converger(ctx_, project_,
+                        {.services = {service()},
+                         .include_dependencies = false,
+                         .recreate = RecreatePolicy::kAlways,
+                         .images = {.force_build = true, .quiet_build = options_.quiet_build}});
     TRYV(converger.create_resources());
     TRYV(converger.start());
     if (!options_.prune) return {};
@@ -184,53 +101,19 @@ class WatchActions {
     return {};
   }
 
-  // Copies the changed files into the container, and deletes those that no longer exist locally.
-  Result<> sync(const WatchRule& rule, const std::set<std::string>& changes,
-                const ProjectContainer& container) {
-    std::vector<InjectedFile> files;
-    JsonArray removal{"rm", "-rf", "--"};
-    for (const std::string& path : changes) {
-      struct stat info{};
-      if (::stat(rule.source_of(path).c_str(), &info) != 0) {
-        removal.emplace_back(rule.target_of(path));
-        continue;
-      }
-      if (S_ISDIR(info.st_mode)) {
-        // Other directories are created with their files, and an existing one must keep its owner and mode.
-        std::error_code error;
-        if (fs::is_empty(rule.source_of(path), error) &&
-            !ctx_.client.containers().stat_path(container.id, rule.target_of(path)))
-          files.push_back({.path = rule.target_of(path),
-                           .mode = info.st_mode & 0777,
-                           .mtime = info.st_mtim.tv_sec,
-                           .is_directory = true});
-        continue;
-      }
-      TRY(std::string content, panal::read_file(rule.source_of(path), kMaxSyncedFileBytes));
-      files.push_back({.path = rule.target_of(path),
-                       .content = std::move(content),
-                       .mode = info.st_mode & 0777,
-                       .mtime = info.st_mtim.tv_sec});
-    }
-    TRYV(copy_into_container(ctx_, container.id, files));
-    // The first three elements are "rm -rf --", so further ones are deleted files. The command runs as root.
-    if (removal.size() > 3) {
-      TRY(const std::string exec,
-          ctx_.client.execs().create(container.id, {{"User", "0"}, {"Cmd", std::move(removal)}}));
-      TRYV(ctx_.client.execs().start_detached(exec));
-    }
-    const OutputLock output_lock;
-    std::fprintf(stderr, "Syncing service \"%s\" after %zu changes were detected\n", rule.service().c_str(),
-                 changes.size());
-    return {};
-  }
-
   const Context& ctx_;
   const Project& project_;
   const WatchOptions& options_;
+  WatchRule rule_;
+  FileSync sync_;  // refers to rule_
 };
 
 }  // namespace
+
+std::unexpected<Error> no_watched_service_error() {
+  return fail(Code::kInvalid,
+              "none of the selected services is configured for watch, consider setting a 'develop' section");
+}
 
 bool has_watched_files(const Project& project) {
   return std::ranges::any_of(project.section("services").entries, [](const YamlEntry& service) {
@@ -238,39 +121,39 @@ bool has_watched_files(const Project& project) {
   });
 }
 
-Result<> watch_files(const Context& ctx, const Project& project, const WatchOptions& options,
-                     const std::atomic<bool>& stop_requested) {
-  const std::vector<std::string>& services = options.services;
-  std::vector<WatchRule> rules;
+Result<std::set<std::string>> select_watched_services(const Project& project,
+                                                      const std::vector<std::string>& names) {
+  std::set<std::string> out;
   for (const YamlEntry& service : project.section("services").entries) {
-    const bool is_included = services.empty() || std::ranges::find(services, service.key) != services.end();
-    const YamlNode* watch_rules = find_path(service.value, {"develop", "watch"});
-    if (!watch_rules || !is_included) continue;
-    for (const YamlNode& rule : watch_rules->items) {
-      TRY(WatchFilter filter, make_watch_filter(service.value, rule));
-      rules.emplace_back(service.key, rule, std::move(filter));
+    if (!names.empty() && std::ranges::count(names, service.key) == 0) continue;
+    for (const YamlNode& rule : watch_rules_of(service.value)) {
+      TRYV(WatchRule::validate(service, rule));
+      out.insert(service.key);
     }
   }
-  if (rules.empty())
-    return fail(
-        Code::kInvalid,
-        "none of the selected services is configured for watch, consider setting a 'develop' section");
-  WatchActions actions(ctx, project, options);
-  for (const WatchRule& rule : rules) {
-    if (rule.has_initial_sync()) TRYV(actions.handle(rule, rule.all_files()));
+  return out;
+}
+
+Result<> watch_files(const Context& ctx, const Project& project, const WatchOptions& options,
+                     const std::atomic<bool>& stop_requested) {
+  TRY(const std::set<std::string> services, select_watched_services(project, options.services));
+  if (services.empty()) return no_watched_service_error();
+  std::deque<RuleWatcher> watchers;
+  for (const YamlEntry& service : project.section("services").entries) {
+    if (!services.contains(service.key)) continue;
+    for (const YamlNode& definition : watch_rules_of(service.value)) {
+      TRY(WatchRule rule, WatchRule::create(service, definition));
+      watchers.emplace_back(ctx, project, options, std::move(rule));
+    }
   }
-  {
-    const OutputLock output_lock;
-    std::fputs("Watch enabled\n", stderr);
-  }
+  for (RuleWatcher& watcher : watchers) TRYV(watcher.start());
+  print_watch_message("Watch enabled");
   while (!stop_requested) {
     std::this_thread::sleep_for(kScanInterval);
-    for (WatchRule& rule : rules) {
-      const std::set<std::string> changes = rule.poll_changes();
-      if (changes.empty()) continue;
+    for (RuleWatcher& watcher : watchers) {
       // An error, such as a failed build, must not end the watch.
-      if (const auto result = actions.handle(rule, changes); !result)
-        warn(rule.service() + ": " + result.error().message);
+      if (const auto result = watcher.poll(); !result)
+        warn(watcher.service() + ": " + result.error().message);
     }
   }
   return {};

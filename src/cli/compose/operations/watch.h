@@ -20,6 +20,11 @@ Result<> watch_files(const Context& ctx, const Project& project, const WatchOpti
                      const std::atomic<bool>& stop_requested);
 // Whether any enabled service has a `develop.watch` section.
 bool has_watched_files(const Project& project);
+// Returns the services in `names`, or in the project if it is empty, that have watch rules. Fails if one of
+// their rules is invalid.
+Result<std::set<std::string>> select_watched_services(const Project& project,
+                                                      const std::vector<std::string>& names);
+std::unexpected<Error> no_watched_service_error();
 
 // Runs watch_files() on a background thread that can be started and stopped repeatedly.
 class BackgroundWatch {
