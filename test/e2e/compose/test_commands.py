@@ -52,6 +52,14 @@ class CommandTest(PanalComposeCase):
         self.host.streams[-1].finish().check()
         self.assertTrue(has_terminal("typed"))
 
+    def test_pause_succeeds_if_the_service_is_paused_afterwards(self):
+        self.panal("up", "-d", "a").check()
+        for _ in range(2):
+            self.panal("pause", "a").check()
+            self.assertTrue(self.host.inspect("v-a-1")["State"]["Paused"])
+        self.assertFails(self.panal("pause", "unknown"), "no such service")
+        self.panal("unpause", "a").check()
+
     def test_each_does_to_the_project_what_the_engine_does_to_a_container(self):
         self.panal("up", "-d").check()
         waited = self.panal("wait", "b")
