@@ -11,6 +11,7 @@ Never touches what it did not make. Nothing in here waits for a fixed time; wait
 Environment: PANAL_BIN folder of panald (default <repo>/build/bin); PANAL_E2E_ENGINE another engine's program with the same
 flags, to try the tests themselves against Docker (see oracle); PANAL_E2E_CLIENT another command line in the place of the stock one,
 such as a link named docker to panal; PANAL_E2E_CLIENTS=current the newest stock clients instead of Debian's;
+PANAL_E2E_PROGRAMS=debian-13 gives every host Debian 13's keepalived, restic, OpenSSH, HAProxy, nft, crun and conmon;
 PANAL_E2E_DIR where hosts live (default /var/tmp/panal-e2e); PANAL_E2E_SLOW by what all deadlines are multiplied (default 1).
 """
 
@@ -63,6 +64,8 @@ class LabError(Exception):
 
 
 class Host:
+    has_debian_13_programs = os.environ.get("PANAL_E2E_PROGRAMS") == "debian-13"  # A test may set it on a host before it boots.
+
     def __init__(self, images=(), engine_flags=(), name="testhost", engine=ENGINE, wired=True, name_server=CLIENT_ADDRESS, private=()):
         """wired: with a client on a wire of its own; else without any link (cluster.py lays them).
         private: directories of the machine that the host replaces with empty ones of its own."""
@@ -138,6 +141,8 @@ class Host:
             raise LabError("the test host did not come up: " + self._tail("init.log"))
         self.init_pid = children_of(self.process.pid)[0]
         self._write_state()
+        if self.has_debian_13_programs:
+            self.run_in("mount", "-t", "overlay", "-o", f"lowerdir={debian_13_programs()}/usr:/usr", "debian-13", "/usr").check()
 
     def path(self, path):
         """Returns the name under which the test process finds a file of the running host."""
@@ -414,6 +419,11 @@ INSPECTED_BY = {"network": "", "volume": "", "service": "?insertDefaults=false",
 
 def quoted(name):
     return urllib.parse.quote(name, safe="/:@")
+
+
+@functools.cache
+def debian_13_programs():
+    return subprocess.check_output([os.path.join(REPO, "test", "roots"), "programs"], text=True).strip()
 
 
 # --- images

@@ -5,7 +5,7 @@ import shlex
 import subprocess
 import sys
 
-from builds import CLIENTS, FIREWALLS, RELEASE_ROOTS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
+from builds import CLIENTS, FIREWALLS, PROGRAMS, RELEASE_ROOTS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
 from jobs import ROOT, Job, Result
 from records import lines_of
 
@@ -45,6 +45,8 @@ class EndToEnd:
         long = set(list_tests("--long"))
         if suite == "sanitized-e2e":
             chosen = sanitized
+        elif suite == "debian-13":
+            chosen = tests_named_in("debian_13.txt")
         else:
             chosen = long if suite == "long" else quick if self.builds.level is Level.QUICK else set(list_tests()) - long
             if "sanitized-e2e" in self.suites and self.builds.level is not Level.RELEASE:
@@ -70,6 +72,10 @@ class EndToEnd:
         if suite == "sanitized-e2e":
             needs.append(self.builds.sanitized_programs())
             runner = f'PANAL_BIN="$PWD/{SANITIZED_PROGRAMS}" test/e2e/run -v --strict --exact'
+        if suite == "debian-13":
+            runner = "PANAL_E2E_PROGRAMS=debian-13 " + runner
+        if suite == "debian-13" or part.startswith(("ingress.test_dns_providers", "swarm_networking.test_floating_address")):
+            needs.append(PROGRAMS)
         if part.startswith(("install.", "migration.")):
             needs += [ROOTS, self.builds.archive()]
             if self.builds.level is Level.RELEASE:

@@ -9,7 +9,7 @@ from pathlib import Path
 from jobs import Counts, Job, Result
 from processes import log_of
 from schedule import Schedule
-from suites import END_TO_END
+from suites import DISJOINT_END_TO_END
 
 FAILURE_LINES = 70
 CLEAR_LINE = "\r\033[K" if sys.stdout.isatty() else ""
@@ -70,7 +70,7 @@ class Report:
             counts = totals[suite] = sum((result.counts for result in own), Counts(skipped=len(omitted.get(suite, []))))
             cpu_seconds = sum(result.cost.cpu_seconds for result in own)
             print(f"{suite:16}{counts.passed:8}{counts.failed:8}{counts.skipped:8}{counts.flaky:8}{cpu_seconds:8.0f}")
-        end_to_end = sum((totals.get(suite, Counts()) for suite in END_TO_END), Counts())
+        end_to_end = sum((totals.get(suite, Counts()) for suite in DISJOINT_END_TO_END), Counts())
         if ran := end_to_end.passed + end_to_end.failed + end_to_end.flaky:
             print(f"\n{ran} of the {ran + end_to_end.skipped} selected end-to-end tests ran.")
         total = sum(totals.values(), Counts())

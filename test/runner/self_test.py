@@ -14,7 +14,7 @@ from end_to_end import EndToEnd, list_tests, retry_command  # noqa: E402
 from jobs import Cost, Counts, Job, Kind, Result, count  # noqa: E402
 from processes import execute  # noqa: E402
 from schedule import Schedule  # noqa: E402
-from suites import END_TO_END, LEVELS, Suites, runs_ui_tools  # noqa: E402
+from suites import DISJOINT_END_TO_END, END_TO_END, LEVELS, Suites, runs_ui_tools  # noqa: E402
 
 
 def started(schedule: Schedule) -> list[str]:
@@ -120,8 +120,8 @@ class SelectionTest(unittest.TestCase):
 
     def test_ci_runs_each_end_to_end_test_once_and_omits_few(self) -> None:
         selection = EndToEnd(Builds(Level.CI), LEVELS[Level.CI], [])
-        selected = [name for suite in END_TO_END for job in selection.jobs(suite) for name in job.command.partition("--exact")[2].split()]
-        omitted = [name for suite in END_TO_END for name in selection.omitted(suite)]
+        selected = [name for suite in DISJOINT_END_TO_END for job in selection.jobs(suite) for name in job.command.partition("--exact")[2].split()]
+        omitted = [name for suite in DISJOINT_END_TO_END for name in selection.omitted(suite)]
         self.assertCountEqual(selected + omitted, list_tests())
         self.assertLessEqual(len(omitted), 0.02 * len(list_tests()))
 

@@ -8,10 +8,11 @@ from builds import CLIENTS, ROOTS, TRAEFIK, Builds, Level
 from jobs import ROOT, Job, Kind
 from records import git, lines_of
 
-END_TO_END = ["e2e", "long", "sanitized-e2e"]
+DISJOINT_END_TO_END = ["e2e", "long", "sanitized-e2e"]  # In CI, each test is in one of them.
+END_TO_END = [*DISJOINT_END_TO_END, "debian-13"]
 SANITIZED = ["sanitized-unit", "sanitized-sim", "fuzz", "sanitized-e2e"]
 COMMON = ["lint", "tidy", "e2e", "conformance", "soak", "ui", "trial"]
-CI = [*COMMON, *SANITIZED, "long", "traefik", "demo"]
+CI = [*COMMON, *SANITIZED, "long", "debian-13", "traefik", "demo"]
 LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
 ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.

@@ -60,7 +60,7 @@ class SetupTest(_Case):
             publish haproxy '' haproxy
             publish redis-sentinel '' redis-sentinel
             publish redis-server 'Depends: redis-sentinel\n' redis-server
-            mkdir /usr/local/lib/panal-busybox
+            mkdir /usr/local/lib/panal-busybox /usr/local/share/acme.sh
             apt-get update && apt-get install -y docker-ce docker-compose-plugin busybox haproxy""")
         before = self.installed()
 
