@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "alerts/channels.h"
+#include "alerts/titles.h"
 
 namespace panal {
 
@@ -38,7 +39,7 @@ Result<AlertStatus> Alerts::read_status() const {
     status.channels.push_back(
         {without_secrets(channel), outbox.error, static_cast<int64_t>(outbox.messages.size())});
   }
-  for (const Incident& incident : state.incidents) status.open.push_back(incident.title);
+  for (const Incident& incident : state.incidents) status.open.push_back(summarize_incident(incident));
   return status;
 }
 

@@ -172,10 +172,11 @@ static std::string plain_text(const AlertMessage& message, size_t budget_bytes) 
   uint64_t omitted = message.omitted_count;
   if (message.status != AlertMessage::Status::kFiring || message.problems.empty())
     text = fmt::format("{}: {}\n\n", status_label(message), message.title);
+  const bool is_resolved = message.status == AlertMessage::Status::kResolved;
   for (const Problem& problem : message.problems) {
     const std::string summary =
         problem.node.empty() ? problem.message : problem.node + ": " + problem.message;
-    std::string part = summary + "\nFix: " + problem.fix + "\n";
+    std::string part = is_resolved ? "Ended: " + problem.message : summary + "\nFix: " + problem.fix + "\n";
     if (!problem.commands.empty() && !problem.run_on.empty()) part += "On " + problem.run_on + ":\n";
     for (const std::string& command : problem.commands) part += "  " + command + "\n";
     if (text.size() + part.size() <= budget_bytes)
@@ -185,7 +186,10 @@ static std::string plain_text(const AlertMessage& message, size_t budget_bytes) 
     else
       ++omitted;
   }
-  if (omitted > 0) text += fmt::format("\"panal doctor\" lists {} more.\n", omitted);
+  if (omitted > 0)
+    text += is_resolved ? fmt::format("{} more have ended.\n", omitted)
+                        : fmt::format("\"panal doctor\" lists {} more.\n", omitted);
+  if (is_resolved && !message.problems.empty()) text += "Other problems of the same alert remain.\n";
   text +=
       fmt::format("Since {}. Sent by {}.\n", format_alert_time(message.since, "%F %R UTC"), message.sender);
   return to_utf8(escape_control_characters(text));

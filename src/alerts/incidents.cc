@@ -1,6 +1,7 @@
 #include "alerts/incidents.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace panal {
 
@@ -27,6 +28,29 @@ static std::string group_key(const Problem& cause) {
     return "volumes " + cause.node;
   const bool is_of_node = cause.object.starts_with("node/") || !cause.object.contains('/');
   return is_of_node ? cause.kind.check() + " " + whole_object_of(cause) : whole_object_of(cause);
+}
+
+// The worst cause has the lowest rank.
+static int severity_rank(const std::vector<Problem>& group) {
+  const Problem& cause = group.front();
+  if (cause.subject.type <= ProblemSubject::Type::kDisk) return 0;
+  if (cause.extent == ProblemExtent::kTotal) return 1;
+  return cause.kind.is_host_limitation() ? 3 : 2;
+}
+
+// The failure of a channel stays apart, because that channel gets no message about it.
+static std::vector<std::vector<Problem>> merge_if_many(std::vector<std::vector<Problem>> groups) {
+  if (groups.size() <= kMaxSeparateAlerts) return groups;
+  std::ranges::stable_sort(groups, {}, severity_rank);
+  std::vector<std::vector<Problem>> alerts(1);
+  for (std::vector<Problem>& group : groups) {
+    if (group.front().kind == ProblemKind::kAlertDelivery)
+      alerts.push_back(std::move(group));
+    else
+      std::ranges::move(group, std::back_inserter(alerts.front()));
+  }
+  std::erase_if(alerts, [](const std::vector<Problem>& problems) { return problems.empty(); });
+  return alerts;
 }
 
 static bool is_roaming_absence(const Problem& problem, const IncidentTracker::Input& input) {
@@ -101,22 +125,35 @@ void IncidentTracker::observe(const Input& input, const std::vector<Incident>& o
   });
 }
 
-std::vector<Incident> IncidentTracker::take_resolved(std::vector<Incident>& open) const {
-  std::vector<Incident> resolved;
-  std::vector<Incident> remaining;
+// Ended problems wait for one more delay, so that those that end one after another share a message.
+IncidentTracker::Changes IncidentTracker::take_resolved(const Input& input, std::vector<Incident>& open) {
+  Changes changes;
+  const auto earlier_ends = std::exchange(partly_ended_since_, {});
   std::set<Identity> seen;
-  for (Incident& incident : open) {
-    bool remains = false;
+  for (Incident& incident : std::exchange(open, {})) {
+    std::vector<Problem> lasting, ended;
     for (const Problem& problem : incident.problems) {
       // A second incident of a problem is about its total failure, and ends with that.
       const bool is_first = seen.insert(identity_of(problem)).second;
-      remains |= sightings_.contains(identity_of(problem)) &&
-                 (is_first || problem.extent != ProblemExtent::kPartial);
+      const bool lasts = sightings_.contains(identity_of(problem)) &&
+                         (is_first || problem.extent != ProblemExtent::kPartial);
+      (lasts ? lasting : ended).push_back(problem);
     }
-    (remains ? remaining : resolved).push_back(std::move(incident));
+    if (lasting.empty()) {
+      changes.resolved.push_back(std::move(incident));
+      continue;
+    }
+
+    const MonoTime since = earlier_ends.contains(incident.id) ? earlier_ends.at(incident.id) : input.now;
+    if (input.now - since >= input.delay && !ended.empty()) {
+      changes.partly_resolved.push_back({incident.id, incident.title, incident.since, std::move(ended)});
+      incident.problems = std::move(lasting);
+    } else if (!ended.empty()) {
+      partly_ended_since_[incident.id] = since;
+    }
+    open.push_back(std::move(incident));
   }
-  open = std::move(remaining);
-  return resolved;
+  return changes;
 }
 
 // Whether an open incident has the problem, and it has not become worse since.
@@ -157,17 +194,13 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
   std::vector<std::vector<Problem>> due;
   for (auto& [key, group] : groups)
     if (group.is_due) due.push_back(std::move(group.problems));
-  if (due.size() <= kMaxSeparateAlerts) return due;
-  for (size_t i = 1; i < due.size(); ++i) due.front().insert(due.front().end(), due[i].begin(), due[i].end());
-  due.resize(1);
-  return due;
+  return merge_if_many(std::move(due));
 }
 
 IncidentTracker::Changes IncidentTracker::step(const Input& input, std::vector<Incident>& open) {
   record_extents(input, open);
   observe(input, open);
-  Changes changes;
-  changes.resolved = take_resolved(open);
+  Changes changes = take_resolved(input, open);
   changes.opened = find_new_groups(input);
   return changes;
 }

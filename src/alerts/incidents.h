@@ -4,7 +4,8 @@
 // gone for as long, so a crash loop is one incident. A problem whose `caused_by` names the subject of
 // another goes into that one's message, and nothing else makes one problem hide another. An effect that
 // appears later is sent only if it outlasts the incident. A partial failure that becomes total opens a second
-// incident.
+// incident. The problems that end while others of their incident last leave it, so that they can be sent
+// again.
 #pragma once
 #include <map>
 #include <set>
@@ -22,12 +23,13 @@ class IncidentTracker {
     Duration delay = kDefaultAlertDelay;
   };
   struct Changes {
-    std::vector<std::vector<Problem>> opened;  // each with its cause first
+    std::vector<std::vector<Problem>> opened;  // each with its worst cause first
     std::vector<Incident> resolved;
+    std::vector<Incident> partly_resolved;  // each with only the problems that have left it
   };
 
-  // Removes the resolved incidents from `open`, and records the extents of the problems in the others. The
-  // caller adds one for each group that has opened.
+  // Removes the resolved incidents and problems from `open`, and records the extents of the other problems.
+  // The caller adds an incident for each group that has opened.
   Changes step(const Input& input, std::vector<Incident>& open);
 
  private:
@@ -45,13 +47,14 @@ class IncidentTracker {
                                          const Input& input);
   void record_extents(const Input& input, std::vector<Incident>& open) const;
   void observe(const Input& input, const std::vector<Incident>& open);
-  std::vector<Incident> take_resolved(std::vector<Incident>& open) const;
+  Changes take_resolved(const Input& input, std::vector<Incident>& open);
   bool is_sent(const Problem& problem) const;
   std::vector<std::vector<Problem>> find_new_groups(const Input& input);
 
   std::map<Identity, Sighting> sightings_;
   // The problems of the open incidents with their greatest extents, as of the last step.
   std::map<Identity, ProblemExtent> reported_;
+  std::map<std::string, MonoTime> partly_ended_since_;  // by the ID of an open incident
 };
 
 }  // namespace panal

@@ -4,6 +4,7 @@
 
 #include "alerts/channels.h"
 #include "alerts/redaction.h"
+#include "alerts/titles.h"
 #include "base/log.h"
 #include "doctor/node_checks.h"
 #include "model/cluster_state.h"
@@ -13,7 +14,7 @@ namespace panal {
 static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
 // On a full disk, each write blocks until its timeout.
 static constexpr Duration kFailedSaveDelay = 1min;
-static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxTitleBytes = 200;
+static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxStoredTitles = 100;
 
 static std::string state_text(const ObjectTable& objects) {
   const auto state = objects.find(AlertState::kObjectId);
@@ -81,6 +82,7 @@ Task<void> AlertSender::step() {
     IncidentTracker::Changes changes = tracker_.step(input, state_.incidents);
     for (const Incident& incident : changes.resolved)
       enqueue({.status = AlertMessage::Status::kResolved}, incident);
+    for (Incident& ended : changes.partly_resolved) resolve_partly(std::move(ended));
     for (std::vector<Problem>& problems : changes.opened) open_incident(std::move(problems));
   }
   co_await save();
@@ -101,21 +103,30 @@ void AlertSender::open_incident(std::vector<Problem> problems) {
   AlertMessage message;
   for (const Problem& problem : problems) {
     incident.problems.push_back({.kind = problem.kind, .node = problem.node, .object = problem.object});
-    if (message.problems.size() < kMaxProblemsInMessage)
-      message.problems.push_back(redact_problem(problem, confidential));
+    if (incident.problems.size() > kMaxStoredTitles) continue;
+    Problem redacted = redact_problem(problem, confidential);
+    incident.problems.back().message = make_problem_title(redacted);
+    if (message.problems.size() < kMaxProblemsInMessage) message.problems.push_back(std::move(redacted));
   }
   message.omitted_count = problems.size() - message.problems.size();
-
-  const Problem& cause = message.problems.front();
-  const bool names_node = cause.node.empty() || cause.message.contains(cause.node);
-  incident.title = (names_node ? "" : cause.node + ": ") + cause.message;
-  std::string& title = incident.title;
-  title = title.substr(0, title.find(". "));
-  if (title.ends_with('.')) title.pop_back();
-  if (title.size() > kMaxTitleBytes)
-    title = to_utf8(title.substr(0, std::min(title.rfind(' ', kMaxTitleBytes), kMaxTitleBytes))) + " ...";
+  incident.title = summarize_incident(incident);
   enqueue(message, incident);
   state_.incidents.push_back(std::move(incident));
+}
+
+// The message has an ID of its own, because a receiver closes the alert whose ID it gets.
+void AlertSender::resolve_partly(Incident ended) {
+  ended.id = context_.entropy.swarm_id();
+  ended.title = summarize_incident(ended);
+  AlertMessage message{.status = AlertMessage::Status::kResolved};
+  for (const Problem& problem : ended.problems) {
+    if (message.problems.size() == kMaxProblemsInMessage) break;
+    message.problems.push_back(problem);
+    message.problems.back().message = stored_title(problem);
+    message.problems.back().since = ended.since;
+  }
+  message.omitted_count = ended.problems.size() - message.problems.size();
+  enqueue(message, ended);
 }
 
 void AlertSender::enqueue(const AlertMessage& content, const Incident& incident) {

@@ -36,6 +36,7 @@ class AlertSender {
   void load(AlertSettings settings);
   Task<void> step();
   void open_incident(std::vector<Problem> problems);
+  void resolve_partly(Incident ended);
   void enqueue(const AlertMessage& message, const Incident& incident);
   Task<void> deliver(AlertChannel channel);
   Task<void> send_heartbeat();

@@ -20,11 +20,13 @@ struct AlertSettings {
   bool operator==(const AlertSettings&) const = default;
 };
 
-// The problems of one alert. They are resolved together.
+// An alert that is not resolved. `title` is the one that was sent.
 struct Incident {
   std::string id, title;
   WallTime since;
-  std::vector<Problem> problems;  // with only their identities, nodes and extents
+  // Those that have not ended, the worst first. Each has only its identity, node and extent, and its own
+  // title as the message. Earlier releases store no such titles.
+  std::vector<Problem> problems;
 };
 
 struct AlertMessage {

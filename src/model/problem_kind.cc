@@ -1,5 +1,7 @@
 #include "model/problem_kind.h"
 
+#include <algorithm>
+#include <array>
 #include <iterator>
 
 namespace panal {
@@ -32,6 +34,7 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kDiskReadOnly, "disk-read-only", "disk"},
     {ProblemKind::kDiskFileSystem, "disk-file-system", "disk"},
     {ProblemKind::kDiskFull, "disk-full", "disk"},
+    {ProblemKind::kShareUnresponsive, "share-unresponsive", "shares"},
     {ProblemKind::kDns, "dns", "dns"},
     {ProblemKind::kSubnets, "subnets", "subnets"},
     {ProblemKind::kForwarding, "forwarding", "forwarding"},
@@ -71,6 +74,8 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kServiceTasks, "service-tasks", "service"},
     {ProblemKind::kJob, "job", "service"},
     {ProblemKind::kServicePortClosed, "service-port-closed", "service"},
+    {ProblemKind::kTaskPaused, "task-paused", "service"},
+    {ProblemKind::kNoHealthCheck, "no-health-check", "ingress"},
     {ProblemKind::kUpdatePaused, "update-paused", "update"},
     {ProblemKind::kUpdateStuck, "update-stuck", "update"},
     {ProblemKind::kContainer, "container", "containers"},
@@ -152,5 +157,13 @@ std::string OpenProblemKind::name() const {
 std::string OpenProblemKind::check() const { return kind_ ? std::string(check_of(*kind_)) : unknown_check_; }
 
 bool OpenProblemKind::has_check_of(ProblemKind kind) const { return check() == check_of(kind); }
+
+bool OpenProblemKind::is_host_limitation() const {
+  using enum ProblemKind;
+  constexpr std::array kLimitations = {kKernel,         kCgroup, kProgramVersion, kApparmor, kSelinux,
+                                       kDockerLeftover, kBoot,   kConfigIgnored,  kMetrics,  kDns,
+                                       kClock};
+  return kind_ && std::ranges::count(kLimitations, *kind_) > 0;
+}
 
 }  // namespace panal

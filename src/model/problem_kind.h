@@ -31,6 +31,7 @@ enum class ProblemKind {
   kDiskReadOnly,
   kDiskFileSystem,
   kDiskFull,
+  kShareUnresponsive,
   kDns,
   kSubnets,
   kForwarding,
@@ -74,6 +75,8 @@ enum class ProblemKind {
   kServiceTasks,
   kJob,
   kServicePortClosed,
+  kTaskPaused,
+  kNoHealthCheck,
   kUpdatePaused,
   kUpdateStuck,
   kContainer,
@@ -152,6 +155,8 @@ class OpenProblemKind {
   std::string check() const;
   // Also recognizes the unknown kinds of that check.
   bool has_check_of(ProblemKind kind) const;
+  // Problems of these kinds often last for months, on a host whose workloads run.
+  bool is_host_limitation() const;
 
   bool operator==(ProblemKind kind) const { return kind_ == kind; }
   bool operator==(const OpenProblemKind&) const = default;

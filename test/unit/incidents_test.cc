@@ -1,5 +1,6 @@
 #include "alerts/incidents.h"
 
+#include "alerts/titles.h"
 #include "doctor/causes.h"
 #include "doctor/host_checks.h"
 #include "doctor/image_checks.h"
@@ -36,8 +37,10 @@ struct IncidentFixture {
     for (const MonoTime end = now + duration; now < end; now += 5s) {
       IncidentTracker::Changes changes = tracker.step({problems, roaming_nodes, now, delay}, open);
       resolved_count += changes.resolved.size();
+      for (const Incident& ended : changes.partly_resolved) partly_resolved.push_back(ended.problems.size());
       for (const auto& group : changes.opened) {
         Incident& incident = open.emplace_back();
+        incident.id = std::to_string(sent.size());
         // The sender stores only these fields.
         for (const Problem& problem : group)
           incident.problems.push_back({.kind = problem.kind, .node = problem.node, .object = problem.object});
@@ -61,6 +64,7 @@ struct IncidentFixture {
   Duration delay = kDefaultAlertDelay;
   std::vector<std::vector<Problem>> sent;
   size_t resolved_count = 0;
+  std::vector<size_t> partly_resolved;  // the number of problems in each message
 };
 
 // The real checks find the problems of a swarm with the nodes a, b and c.
@@ -400,6 +404,54 @@ TEST_CASE("alerts: a held problem opens no incident but keeps one open, and an i
   CHECK(f.open.size() == 1U);
   pass_as(Alerting::kNever, 10min);
   CHECK(f.open.empty());
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a lasting problem does not mute the others of its alert") {
+  std::vector<Problem> problems;
+  for (const char* name : {"a", "b", "c", "d", "e"})
+    problems.push_back({.kind = ProblemKind::kContainer, .object = std::string("container/") + name});
+  const Problem repaired = problems.back();
+  pass(3min, problems);
+  for (; problems.size() > 1; problems.pop_back()) pass(20s, problems);
+  pass(1min, problems);
+  SUBCASE("with the same leader") {}
+  SUBCASE("with a new leader") { restart(); }
+  pass(5min, problems);
+  CHECK(partly_resolved == std::vector<size_t>{4});
+  CHECK(summarize_incident(open.at(0)) == "container/a (container)");
+
+  pass(3min, {problems.front(), repaired});
+  REQUIRE(sent.size() == 2);
+  CHECK(sent[1].at(0).object == repaired.object);
+  pass(3min, {});
+  CHECK(resolved_count == 2);
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: a cause that returns is sent again while its effect lasts") {
+  pass(3min, {node_down_problem("node2"), kMissingReplica});
+  pass(100s, {kMissingReplica});
+  SUBCASE("the effect ends soon after its cause") {
+    pass(5min, {});
+    CHECK((partly_resolved.empty() && resolved_count == 1));
+  }
+  SUBCASE("the effect lasts") {
+    pass(3min, {kMissingReplica});
+    pass(3min, {node_down_problem("node2"), kMissingReplica});
+    CHECK((partly_resolved.size() == 1 && sent.size() == 2));
+  }
+}
+
+TEST_CASE_FIXTURE(IncidentFixture, "incidents: the title of many causes has their number and the worst") {
+  Problem disk = kExhaustedDisk;
+  disk.message = "The disk is full. Pulls fail.";
+  pass(3min, {{.kind = ProblemKind::kCgroup, .object = "host"},
+              {.kind = ProblemKind::kContainer, .object = "container/a"},
+              disk,
+              kCrashingService});
+  REQUIRE(sent.size() == 1);
+  CHECK(sent[0].back().kind == ProblemKind::kCgroup);
+  open.at(0).problems.at(0).message = make_problem_title(sent[0].at(0));
+  CHECK(summarize_incident(open[0]) == "4 problems, including: node2: The disk is full");
 }
 
 }  // namespace panal
