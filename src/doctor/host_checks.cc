@@ -7,7 +7,6 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "doctor/fix_commands.h"
-#include "engine/disk/disk_warning.h"
 #include "network/subnet.h"
 
 namespace panal {
@@ -227,6 +226,33 @@ void check_settings(const HostFacts& facts, Problems& out) {
                    {edit_command(facts, facts.config_file), facts.tools.restart_daemon}});
 }
 
+Problem full_disk_problem(const StorageFacts& storage) {
+  const std::string& root = storage.data_root;
+  const DiskSpace& space = *storage.space;
+  const bool is_full = space.available_bytes < kFullDiskBytes ||
+                       (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
+  Problem problem{
+      .kind = ProblemKind::kDiskFull,
+      .message = fmt::format("The disk of the data root {} is {}% full, with {} left.", root,
+                             space.bytes_percent(), human_size(static_cast<double>(space.available_bytes))),
+      .fix = "See what uses the space, and remove what you no longer need.",
+      .commands = {"du -xh -d 2 \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\" | sort -h | tail"},
+      .extent = is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial};
+  if (space.bytes_percent() < space.inodes_percent()) {
+    problem.message =
+        fmt::format("The disk of the data root {} has used {}% of its inodes.", root, space.inodes_percent());
+    problem.fix = "Find the directories with the most files, and remove what you no longer need.";
+    problem.commands = {"du --inodes -x -d 2 " + shell_quote(root) + " | sort -n | tail"};
+  } else if (!storage.consumers.empty()) {
+    const std::vector<DiskConsumer> ranked = rank_disk_consumers(space, storage.consumers);
+    problem.message += " " + describe_disk_consumers(ranked);
+    problem.fix = ranked.front().remedy;
+    if (!ranked.front().command.empty()) problem.commands = {ranked.front().command};
+  }
+  problem.message += " When it is full, pulls and container starts fail.";
+  return problem;
+}
+
 void check_storage(const HostFacts& facts, Problems& out) {
   const StorageFacts& storage = facts.storage;
   const std::string& root = storage.data_root;
@@ -249,24 +275,7 @@ void check_storage(const HostFacts& facts, Problems& out) {
                      root, storage.file_system),
          "Set data-root to a directory on ext4, XFS or Btrfs, and restart the daemon.",
          {edit_command(facts, facts.config_file), facts.tools.restart_daemon}}));
-  if (!storage.space || !is_almost_full(*storage.space)) return;
-
-  const DiskSpace& space = *storage.space;
-  const bool lacks_bytes = space.bytes_percent() >= space.inodes_percent();
-  const std::string message =
-      lacks_bytes ? fmt::format("The disk of the data root {} is {}% full, with {} left.", root,
-                                space.bytes_percent(), human_size(static_cast<double>(space.available_bytes)))
-                  : fmt::format("The disk of the data root {} has used {}% of its inodes.", root,
-                                space.inodes_percent());
-  out.push_back(with_remedy(
-      "", Remedy::kManual,
-      {ProblemKind::kDiskFull,
-       message + " When it is full, pulls and container starts fail.",
-       "See what uses the space, and remove what you no longer need. The second command asks first.",
-       {"panal system df -v", "panal system prune -a"}}));
-  const bool is_full = space.available_bytes < kFullDiskBytes ||
-                       (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
-  out.back().extent = is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial;
+  if (storage.space && is_almost_full(*storage.space)) out.push_back(full_disk_problem(storage));
 }
 
 // Reports a missing DNS server, and each server that does not respond and precedes the first one that does.

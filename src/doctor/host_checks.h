@@ -8,7 +8,7 @@
 
 #include "base/host_tools.h"
 #include "base/time.h"
-#include "engine/disk/disk_space.h"
+#include "engine/disk/disk_warning.h"
 #include "model/doctor_report.h"
 #include "node/pending_join.h"
 
@@ -32,6 +32,7 @@ struct StorageFacts {
   std::string file_system;
   bool read_only = false;
   std::optional<DiskSpace> space;
+  std::vector<DiskConsumer> consumers = {};  // empty unless the daemon has measured them
 };
 
 struct DnsServerFacts {

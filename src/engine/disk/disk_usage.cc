@@ -5,6 +5,8 @@
 #include <cstdlib>
 
 #include "base/fd.h"
+#include "base/shell_words.h"
+#include "io/shares.h"
 
 namespace panal {
 
@@ -25,7 +27,7 @@ static int64_t log_bytes_in(const std::string& container_dir, const std::string&
   const std::string json_log = json_log_path(container_dir, container_id);
   const std::string raw_log = raw_log_path(container_dir);
   int64_t bytes = 0;
-  for (const auto& name : list_dir(container_dir)) {
+  for (const auto& name : list_dir_or_empty(container_dir)) {
     const std::string path = container_dir + "/" + name;
     if (path.starts_with(json_log) || path.starts_with(raw_log)) bytes += allocated_bytes(path);
   }
@@ -49,18 +51,25 @@ static bool is_on_same_disk(const std::string& path, const std::string& other) {
          first.st_dev == second.st_dev;
 }
 
-Task<std::optional<std::string>> DiskUsage::warning() {
+Task<std::vector<DiskConsumer>> DiskUsage::consumers() {
   const auto space = disk_space(deps_.data_root);
-  if (!space || !is_almost_full(*space)) co_return std::nullopt;
+  if (!space || !is_almost_full(*space)) co_return std::vector<DiskConsumer>();
   // A measurement is reused until the disk usage changes by more than 1% or it expires.
   const bool changed = std::llabs(space->used_bytes - measured_used_bytes_) > space->used_bytes / 100;
   if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
     measuring_ = true;
     scope_.spawn(measure(space->used_bytes));
-    // After the timeout, the warning uses the last result.
+    // After the timeout, the caller gets the last result.
     co_await measured_.wait_until(deps_.loop, [this] { return !measuring_; }, kMeasurementWait);
   }
-  co_return disk_warning(deps_.data_root, *space, consumers_);
+  co_return consumers_;
+}
+
+Task<std::optional<std::string>> DiskUsage::warning() {
+  const auto space = disk_space(deps_.data_root);
+  if (!space || !is_almost_full(*space)) co_return std::nullopt;
+  std::vector<DiskConsumer> measured = co_await consumers();
+  co_return disk_warning(deps_.data_root, *space, std::move(measured));
 }
 
 Task<void> DiskUsage::measure(int64_t used_bytes) {
@@ -78,6 +87,8 @@ Task<void> DiskUsage::measure(int64_t used_bytes) {
 Task<void> DiskUsage::measure_images(std::vector<DiskConsumer>& consumers) {
   DiskConsumer images{"images", "Remove unused images with docker image prune -a."};
   DiskConsumer cache{"build cache", "Remove the build cache with docker builder prune."};
+  images.command = "panal image prune -a";
+  cache.command = "panal builder prune";
   std::set<std::string> counted;
   // Hidden images are untagged build steps, which make up the build cache.
   for (const bool hidden : {false, true})  // a layer that both have belongs to the image
@@ -102,6 +113,8 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
     logs.add(live->record.name, logged);
     layers.add(live->record.name, written);
   }
+  logs.command = "panal logs --tail 20 " + shell_quote(logs.largest);
+  layers.command = "panal diff " + shell_quote(layers.largest);
   consumers.push_back(std::move(logs));
   consumers.push_back(std::move(layers));
 }
@@ -109,19 +122,25 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
 Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
   DiskConsumer volumes{"volumes",
                        "List them with docker system df -v, and delete the data that you do not need."};
+  volumes.command = "panal system df -v";
   std::vector<Volume> local;
   for (const auto& [name, volume] : deps_.volumes.all())
     // A plugin's volume, or one with the option "device", mounts storage from elsewhere.
     if (!volume.options.contains("device") && !deps_.volumes.is_plugin(volume.driver))
       local.push_back(volume);
   for (const Volume& volume : local) {
-    if (!is_on_same_disk(volume.mountpoint, deps_.data_root)) continue;
+    const auto compare = [root = deps_.data_root](HostFiles&, const std::string& path) -> Result<bool> {
+      return is_on_same_disk(path, root);
+    };
+    if (!(co_await deps_.volumes.shares().access(UserPath(volume.mountpoint), compare)).value_or(false))
+      continue;
     const int64_t bytes = co_await deps_.layers.disk_usage(volume.mountpoint);
     volumes.add(volume.name, bytes);
   }
   consumers.push_back(std::move(volumes));
   // The volumes in the pool's image are on a file system of their own, so they were skipped above.
   DiskConsumer pool{"cluster volumes", "Remove the snapshots and replicas that you do not need."};
+  pool.command = "panal volume status";
   pool.size_bytes = allocated_bytes(deps_.data_root + "/pool/image");
   if (pool.size_bytes > 0) consumers.push_back(std::move(pool));
 }

@@ -1,6 +1,6 @@
-// DiskUsage measures what fills the data root's disk, for the warning in `docker info`. It measures only on
-// request, and only while the disk is almost full. The daemon owns it, and it runs on the event loop's
-// thread.
+// DiskUsage measures what fills the data root's disk, for `docker info` and the list of problems. It measures
+// only on request, and only while the disk is almost full. The daemon owns it, and it runs on the event
+// loop's thread.
 #pragma once
 #include <optional>
 
@@ -26,8 +26,10 @@ class DiskUsage {
   };
   explicit DiskUsage(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
-  // Returns the warning for `docker info`, or nullopt while the disk has room. Waits at most two seconds for
-  // a measurement.
+  // Returns none while the disk has room, or until the first measurement has ended. Waits at most two seconds
+  // for a measurement.
+  Task<std::vector<DiskConsumer>> consumers();
+  // Returns the warning for `docker info`, or nullopt while the disk has room. It waits like consumers().
   Task<std::optional<std::string>> warning();
 
  private:

@@ -35,6 +35,21 @@ static std::string describe(const DiskConsumer& consumer) {
   return fmt::format("{} (largest: {}, {})", text, consumer.largest, size_text(consumer.largest_bytes));
 }
 
+std::vector<DiskConsumer> rank_disk_consumers(const DiskSpace& space, std::vector<DiskConsumer> consumers) {
+  int64_t other_bytes = space.used_bytes;
+  for (const DiskConsumer& consumer : consumers) other_bytes -= consumer.size_bytes;
+  consumers.push_back({"other files on this disk", "Find the other files with du -x.", other_bytes});
+  std::ranges::stable_sort(consumers, std::greater{}, &DiskConsumer::size_bytes);
+  return consumers;
+}
+
+std::string describe_disk_consumers(const std::vector<DiskConsumer>& ranked) {
+  std::vector<std::string> shown;
+  for (const DiskConsumer& consumer : ranked)
+    if (shown.size() < kConsumersShown && consumer.size_bytes > 0) shown.push_back(describe(consumer));
+  return "Most space is used by: " + join(shown, "; ") + ".";
+}
+
 std::string disk_warning(const std::string& data_root, const DiskSpace& space,
                          std::vector<DiskConsumer> consumers) {
   // The disk is almost full, so if it has enough bytes, it is running out of inodes.
@@ -47,14 +62,8 @@ std::string disk_warning(const std::string& data_root, const DiskSpace& space,
                                        space.bytes_percent(), size_text(space.available_bytes));
   if (consumers.empty()) return head + " Its contents are still being measured; see docker system df.";
 
-  int64_t other_bytes = space.used_bytes;
-  for (const DiskConsumer& consumer : consumers) other_bytes -= consumer.size_bytes;
-  consumers.push_back({"other files on this disk", "Find the other files with du -x.", other_bytes});
-  std::ranges::stable_sort(consumers, std::greater{}, &DiskConsumer::size_bytes);
-  std::vector<std::string> shown;
-  for (const DiskConsumer& consumer : consumers)
-    if (shown.size() < kConsumersShown && consumer.size_bytes > 0) shown.push_back(describe(consumer));
-  return head + " Most space is used by: " + join(shown, "; ") + ". " + consumers.front().remedy;
+  const std::vector<DiskConsumer> ranked = rank_disk_consumers(space, std::move(consumers));
+  return head + " " + describe_disk_consumers(ranked) + " " + ranked.front().remedy;
 }
 
 }  // namespace panal

@@ -87,6 +87,9 @@ class DiskWarningTest(OwnHostCase):
         warning, = until(lambda: warnings_of(self.host, "Most space"), "the disk is measured")
         self.assertRegex(warning, r"is 9\d% full .* used by: container logs 1[5-7][.\d]*MB \(largest: noisy, .*\); volumes 10.49MB \(largest: data, .*--log-opt max-size")
         self.assertRegex(self.docker("info").check().err, r"WARNING: The disk .* is 9\d% full .* container logs")
+        problem, = (found for found in self.host.api("GET", "/panal/doctor").json["Problems"] if found["Kind"] == "disk-full")
+        self.assertRegex(problem["Message"] + problem["Fix"], r"container logs .*largest: noisy.*--log-opt max-size")
+        self.assertEqual(problem["Commands"], ["panal logs --tail 20 noisy"])
 
         self.assertGreater(self.host.api("POST", "/containers/prune").json["SpaceReclaimed"], 15_000_000)
         self.assertEqual(warnings_of(self.host, "The disk"), [])
