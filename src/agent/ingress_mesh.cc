@@ -97,13 +97,17 @@ void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable&
   };
   MeshPorts& host_ports = networks_.mesh_ports();
   std::set<MeshPorts::Key> published, loopback;
+  std::map<MeshPorts::Key, std::string> names;
   for (const auto& service : assignments.mesh_services)
     for (const PortConfig& port : mesh_service_ports(service)) {
       if (!is_published(port)) continue;
-      published.insert(MeshPorts::Key(port.protocol, port.published));
-      if (is_loopback_port(port)) loopback.insert(MeshPorts::Key(port.protocol, port.published));
+      const MeshPorts::Key key(port.protocol, port.published);
+      published.insert(key);
+      names[key] = service.spec.name;
+      if (is_loopback_port(port)) loopback.insert(key);
     }
   host_ports.reconcile(published, loopback);
+  host_ports.set_service_names(std::move(names));
 
   for (const auto& service : assignments.mesh_services) {
     for (const auto& vip : service.vips) table.vips.push_back(vip.address.substr(0, vip.address.find('/')));

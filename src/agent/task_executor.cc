@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/floating_address/address_keeper.h"
+#include "agent/health_output.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_confinement.h"
 #include "agent/task_readiness.h"
@@ -296,10 +297,11 @@ static Executor::Exit exit_of(const Container& container) {
   return {code, ""};
 }
 
-// Returns the exit of a container that was stopped because it was unhealthy.
-static Executor::Exit unhealthy_exit(int code) {
+// Returns the exit of a container that was stopped because it was unhealthy. Docker's text comes last,
+// because older managers recognize it there.
+static Executor::Exit unhealthy_exit(int code, const std::string& last_check) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
-  return {code, "task: " + prefix + "dockerexec: unhealthy container", FailureCause::kUnhealthy};
+  return {code, last_check + "task: " + prefix + "dockerexec: unhealthy container", FailureCause::kUnhealthy};
 }
 
 // This also stops the container if it becomes unhealthy, and then returns that as the cause of the exit.
@@ -316,9 +318,10 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
     if (interrupted_) co_return agent_is_stopping();
     const std::string& health = container.state.health;
     if (health == "unhealthy") {  // The leader replaces an unhealthy task.
+      const std::string last_check = quote_last_health_check(container.state);
       if (const auto stopped = co_await stop(container_id); !stopped && interrupted_)
         co_return fail(stopped.error());
-      co_return unhealthy_exit(container.state.exit_code);
+      co_return unhealthy_exit(container.state.exit_code, last_check);
     }
 
     // Health is reported only once the task accepts connections. Without a health check, it is healthy.

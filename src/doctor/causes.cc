@@ -4,6 +4,7 @@
 
 #include "model/cluster_state.h"
 #include "swarm/scheduler/local_volume_records.h"
+#include "swarm/scheduler/pending_diagnosis.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/volumes/mounts.h"
@@ -37,9 +38,7 @@ ProblemCauses find_absent_nodes(const Store& store, const TaskSpec& spec) {
   ProblemCauses causes;
   for (const auto& [id, node] : store.nodes) {
     if (node.state != NodeState::kDown || node.spec.availability != Availability::kActive) continue;
-    const bool is_large_enough = spec.reservations.nano_cpus <= node.description.nano_cpus &&
-                                 spec.reservations.memory_bytes <= node.description.memory_bytes;
-    if (is_large_enough && satisfies_placement(spec, node)) causes.insert(ProblemSubject::node(id));
+    if (!exceeds_node(spec, node) && satisfies_placement(spec, node)) causes.insert(ProblemSubject::node(id));
   }
   return causes;
 }

@@ -104,6 +104,11 @@ static Problem down_node(const Store& store, const Node& node) {
   problem.fix +=
       " If it runs already, `panal doctor` there says why it cannot connect. Only if it will not return, "
       "remove it.";
+  const auto is_needed = [&store](const LocalVolumeUse& use) {
+    return !store.indexes.services_by_name(use.service).empty();
+  };
+  if (std::ranges::any_of(node.local_volumes, is_needed))
+    problem.fix += " The services that have `local` volumes there then start without that data.";
   advise_removal(store, node, problem);
   problem.remedy = Remedy::kStartNode;
   return problem;

@@ -57,7 +57,8 @@ static bool is_swarm_warning(const Problem& problem) {
 
 // Many users choose these setups, and scripts take any warning of `docker info` for a fault.
 static bool is_advice_on_setup(const Problem& problem) {
-  return problem.kind == ProblemKind::kSingleManager || problem.kind == ProblemKind::kVolumesWithoutBackup;
+  return problem.kind == ProblemKind::kSingleManager || problem.kind == ProblemKind::kVolumesWithoutBackup ||
+         problem.kind == ProblemKind::kNoHealthCheck;
 }
 
 std::vector<std::string> problem_warnings(const DoctorReport& report) {

@@ -6,10 +6,13 @@
 
 #include "base/shell_words.h"
 #include "doctor/causes.h"
+#include "doctor/stack_advice.h"
 #include "model/cluster_state.h"
 #include "store/references.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/pending_diagnosis.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/local_volumes.h"
 #include "swarm/verdict/service_verdict.h"
 
 namespace panal {
@@ -219,7 +222,9 @@ class ServiceCheck {
         .since = task.status.time,
         .subject = ProblemSubject::service(service_.meta.id),
         .caused_by = find_causes_of_all_slots()};
-    if (fault.reason == SlotFault::Reason::kPending)
+    if (const auto data = find_awaited_data(task))
+      wait_for_data(*data, problem);
+    else if (fault.reason == SlotFault::Reason::kPending)
       add_scheduling_fix(task, problem);
     else if (fault.reason == SlotFault::Reason::kNodeDown)
       wait_for_node(*store_.node(task.node_id), problem);
@@ -241,10 +246,57 @@ class ServiceCheck {
     problem.remedy = Remedy::kStartNode;
   }
 
+  // Returns the `local` volume for whose node the task waits, if that node accepts no tasks.
+  std::optional<VolumeLocation> find_awaited_data(const ClusterTask& task) const {
+    if (!is_task_blocked(task) || task.status.wait_reason != WaitReason::kVolume) return std::nullopt;
+    for (const std::string& volume : local_volume_names(store_, task))
+      if (auto location = find_local_volume(store_, volume, task.service_name);
+          location && location->node && !is_schedulable(*location->node) &&
+          !is_given_up(*location->node, task.spec))
+        return location;
+    return std::nullopt;
+  }
+
+  void wait_for_data(const VolumeLocation& data, Problem& problem) const {
+    const bool is_ready = data.node->state == NodeState::kReady;
+    const std::string node = display_name(*data.node);
+    wait_for_node(*data.node, problem);
+    problem.fix = fmt::format(
+        "{} the node {}, which has the volume {}. Only to start the service without that data, drain the "
+        "node.",
+        is_ready ? "Activate" : "Start", node, data.volume);
+    if (!is_ready) return;
+    problem.commands = {"panal node update --availability active " + data.node->meta.id};
+    problem.remedy = Remedy::kRun;
+  }
+
+  // Returns an empty string unless the task is too large for every node that satisfies its placement.
+  std::string describe_oversize(const TaskSpec& spec) const {
+    const Node* largest = nullptr;
+    for (const auto& [id, node] : store_.nodes) {
+      if (!satisfies_placement(spec, node)) continue;
+      if (!exceeds_node(spec, node)) return {};
+      if (!largest || node.description.memory_bytes > largest->description.memory_bytes) largest = &node;
+    }
+    if (!largest) return {};
+    if (spec.reservations.memory_bytes > largest->description.memory_bytes)
+      return fmt::format("Each task reserves {} MiB of memory, but the largest node has {} MiB.",
+                         spec.reservations.memory_bytes >> 20, largest->description.memory_bytes >> 20);
+    return fmt::format("Each task reserves {} CPUs, but no node with enough memory has as many.",
+                       static_cast<double>(spec.reservations.nano_cpus) / 1e9);
+  }
+
   // `problem` must have only the causes of the slots.
   void add_scheduling_fix(const ClusterTask& task, Problem& problem) {
     const auto pending = diagnoser_.explain(task);
     if (!pending) return;
+    if (const std::string oversize = describe_oversize(task.spec); !oversize.empty()) {
+      problem.fix = oversize +
+                    " Lower the reservation to what the program needs: `resources.reservations` in a file, "
+                    "or --reserve-memory and --reserve-cpu.";
+      problem.commands = {"panal service inspect --pretty " + name_};
+      return;
+    }
     // A task that is pinned to a node that is down needs that node, not a label on one that lacks its data.
     for (const auto& rejected : pending->nodes)
       if (const Node& node = *store_.node(rejected.node_id);
@@ -297,8 +349,12 @@ void check_services(const Store& store, WallTime now, DoctorReport& report) {
     std::optional<Problem> of_tasks = is_job(service.spec.mode) ? check.check_job() : check.check_tasks();
     std::optional<Problem> of_update = check.check_update();
     if (of_update) of_update->caused_by = check.find_update_causes(of_tasks);
-    if (of_tasks) report.problems.push_back(std::move(*of_tasks));
-    if (of_update) report.problems.push_back(std::move(*of_update));
+    for (std::optional<Problem>* problem : {&of_tasks, &of_update}) {
+      if (!*problem) continue;
+      if ((*problem)->remedy != Remedy::kWait && (*problem)->remedy != Remedy::kStartNode)
+        advise_on_stack_file(service, **problem);
+      report.problems.push_back(std::move(**problem));
+    }
   }
 }
 

@@ -315,4 +315,36 @@ TEST_CASE("doctor: a task that completes after more than ten seconds and is rest
   }
 }
 
+TEST_CASE("doctor: a reservation beyond every node is corrected in the stack's file") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("shop_db", 1);
+  spec.labels[kStackLabel] = "shop";
+  spec.task.reservations.memory_bytes = 512LL << 30;
+  c.add_service(spec);
+  c.advance(1min);
+  const Problem problem = c.only("service-tasks");
+  CHECK(problem.remedy == Remedy::kManual);
+  CHECK(
+      problem.fix.starts_with("Each task reserves 524288 MiB of memory, but the largest node has 8192 MiB."));
+  CHECK(problem.fix.contains("the file of the stack shop"));
+  CHECK_FALSE(problem.commands.at(0).contains("--reserve-memory"));
+}
+
+TEST_CASE("doctor: a task that waits for its local volume needs that node") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("db", 1);
+  Mount& mount = spec.task.container.mounts.emplace_back();
+  mount.type = "volume";
+  mount.source = "data";
+  mount.target = "/data";
+  const std::string id = c.add_service(spec);
+  c.advance(1min);
+  const std::string node = c.running(id).at(0).node_id;
+  c.set_state(node, NodeState::kDown);
+  c.advance(10min);
+  const Problem problem = c.only("service-tasks");
+  CHECK(problem.remedy == Remedy::kStartNode);
+  CHECK(problem.fix.starts_with("Start the node " + node + ", which has the volume data."));
+}
+
 }  // namespace panal

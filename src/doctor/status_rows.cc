@@ -89,6 +89,14 @@ struct SiteVerdict {
 
 }  // namespace
 
+// The proxy avoids the tasks that do not run, but neither a paused one nor one whose port is closed.
+static bool serves_route(const WorkloadVerdict& workload, const RouteReport& route) {
+  if (workload.reason == WorkloadReason::kPaused) return false;
+  if (route.avoids_closed_port || workload.state == WorkloadState::kWorking) return true;
+  return workload.working > 0 && workload.state != WorkloadState::kUnknown &&
+         workload.reason != WorkloadReason::kPortClosed;
+}
+
 static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ingress,
                               const WorkloadVerdict& workload, WallTime now) {
   using enum WorkloadState;
@@ -113,11 +121,24 @@ static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ing
   if (route.certificate == "pending") return {kStarting, "it has no certificate yet"};
 
   // A route without tasks and without an error only redirects.
-  const bool is_served =
-      route.tasks == 0 || route.avoids_closed_port || workload.state == kWorking ||
-      (workload.working > 0 && workload.state != kUnknown && workload.reason != WorkloadReason::kPortClosed);
+  const bool is_served = route.tasks == 0 || serves_route(workload, route);
   if (!is_served) return {workload.state, workload.message};
   return {kWorking, certificate_error};
+}
+
+void add_closed_remote_routes(std::span<const NodeContainer> containers, IngressReport& ingress) {
+  std::set<std::pair<std::string, std::string>> listed;  // sites and their nodes
+  for (const RouteReport& route : ingress.remote_routes) listed.emplace(describe_site(route), route.node);
+  for (const NodeContainer& container : containers) {
+    const std::optional<PortFault> fault = find_port_fault(container.facts);
+    if (container.is_node_down || !fault || !fault->is_overdue) continue;
+    for (const auto& [site, port] : container.facts.unserved_sites)
+      if (std::ranges::count(fault->closed, port) > 0 && listed.emplace(site, container.node).second)
+        ingress.remote_routes.push_back({.label = site,
+                                         .service = route_source_name(container.facts),
+                                         .error = describe_port_fault(*fault, "container"),
+                                         .node = container.node});
+  }
 }
 
 void add_site_rows(const IngressReport& ingress, const ContainersByRouteSource& containers, WallTime now,

@@ -10,6 +10,7 @@
 #include "model/ingress_report.h"
 #include "model/status_report.h"
 #include "store/store.h"
+#include "swarm/verdict/container_verdict.h"
 #include "swarm/volumes/summary.h"
 
 namespace panal {
@@ -19,6 +20,9 @@ void add_node_rows(const Store& store, uint64_t leader_raft_id, StatusReport& st
 // Only a leader marks nodes down. So without one, a ready node is unknown unless it has responded itself.
 void doubt_silent_nodes(const std::set<std::string>& responding_node_ids, StatusReport& status);
 
+// Adds the routes of other nodes' containers whose port is closed. They are not in the ingress's report,
+// because the list of problems has them as the container's.
+void add_closed_remote_routes(std::span<const NodeContainer> containers, IngressReport& ingress);
 // The IDs of this node's containers, by the names that their routes have in RouteReport::service.
 using ContainersByRouteSource = std::map<std::string, std::vector<std::string>>;
 // `status` must already have its workloads.

@@ -7,7 +7,10 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "doctor/causes.h"
+#include "doctor/stack_advice.h"
+#include "model/cluster_state.h"
 #include "model/loopback_ports.h"
+#include "swarm/verdict/service_verdict.h"
 
 namespace panal {
 
@@ -76,14 +79,65 @@ static Problem service_port_problem(const Service& service, const ServicePorts& 
   // The command would leave a route on the closed port.
   std::string command = ports.routes.empty() ? republish_command(service.spec, fault) : "";
   if (command.empty()) command = "panal service logs --tail 20 " + shell_quote(name);
-  return {.kind = ProblemKind::kServicePortClosed,
-          .message = fmt::format("The service {} refuses connections: {}.", name,
-                                 describe_port_fault(fault, "task")),
-          .fix = closed_port_fix(fault, ports.routes.empty() ? "" : "the route " + ports.routes.front()),
-          .commands = {command},
-          .object = "service/" + name,
-          .extent = ports.is_total ? ProblemExtent::kTotal : ProblemExtent::kPartial,
-          .alerting = closed_port_alerting(fault)};
+  Problem problem{
+      .kind = ProblemKind::kServicePortClosed,
+      .message =
+          fmt::format("The service {} refuses connections: {}.", name, describe_port_fault(fault, "task")),
+      .fix = closed_port_fix(fault, ports.routes.empty() ? "" : "the route " + ports.routes.front()),
+      .commands = {command},
+      .object = "service/" + name,
+      .extent = ports.is_total ? ProblemExtent::kTotal : ProblemExtent::kPartial,
+      .alerting = closed_port_alerting(fault)};
+  advise_on_stack_file(service, problem);
+  return problem;
+}
+
+// find_paused_task() must have a result.
+static Problem paused_task_problem(const Store& store, const Service& service, const ServicePorts& ports) {
+  const ClusterTask& task = *find_paused_task(store, ports);
+  const std::string node = display_name(*store.node(task.node_id));
+  const auto is_running = [&store](const std::string& id) {
+    return should_run(*store.task(id)) && store.task(id)->status.state == TaskState::kRunning;
+  };
+  const auto running = static_cast<uint64_t>(
+      std::ranges::count_if(store.indexes.tasks_by_service(service.meta.id), is_running));
+  const std::string slot = task.slot == 0 ? task.node_id : std::to_string(task.slot);
+  return {.kind = ProblemKind::kTaskPaused,
+          .message = fmt::format("The service {} does not work: {}. Requests to a paused task time out.",
+                                 service.spec.name, describe_paused_tasks(store, ports)),
+          .fix = "Unpause its container. To take the service out of use, scale it to 0 instead.",
+          .commands = {"panal unpause " + shell_quote(task.service_name + "." + slot + "." + task.meta.id)},
+          .node = node,
+          .object = "service/" + service.spec.name,
+          .run_on = node,
+          .extent = ports.paused_tasks < running ? ProblemExtent::kPartial : ProblemExtent::kTotal,
+          .caused_by = {ProblemSubject::node(task.node_id)}};
+}
+
+static void advise_on_network_loss(const ContainerFacts& facts, Problem& problem) {
+  const std::string name = shell_quote(facts.name);
+  const std::string& owner = facts.network_container;
+  if (facts.network_loss == NetworkLoss::kRestarted) {
+    problem.fix = fmt::format("Restart it, so that it joins the new network of {}.", owner);
+    problem.commands = {"panal restart " + name};
+    problem.remedy = Remedy::kRun;
+  } else if (facts.network_loss == NetworkLoss::kStopped) {
+    problem.fix = fmt::format(
+        "Start {0}, and then restart this container. If {0} is meant to be stopped, stop this one too.",
+        owner);
+    problem.commands = {"panal start " + shell_quote(owner), "panal restart " + name};
+  } else if (facts.service.empty()) {
+    problem.fix = fmt::format(
+        "It cannot restart without {}. Create it again with the same options, and with `--network "
+        "container:NAME` for the container that has taken that one's place.",
+        owner);
+    problem.commands = {"panal inspect " + name};
+  } else {
+    problem.fix = fmt::format(
+        "It cannot restart without {}. Recreate it, in the directory of its Compose project.", owner);
+    problem.commands = {fmt::format("panal compose -p {} up -d --force-recreate {}",
+                                    shell_quote(facts.project), shell_quote(facts.service))};
+  }
 }
 
 // While Compose replaces a container, one of the two has a short ID and an underscore before its name.
@@ -123,7 +177,14 @@ static Problem container_problem(const NodeContainer& container, const WorkloadV
 
   problem.subject = container_subject(container.node_id, route_source_name(facts));
   problem.caused_by = causes_on_node(container.node_id);
-  if (verdict.reason == WorkloadReason::kUnhealthy) {
+  if (facts.network_loss != NetworkLoss::kNone) {
+    advise_on_network_loss(facts, problem);
+  } else if (facts.was_lost && !facts.has_restart_policy) {
+    problem.fix =
+        "It has no restart policy. Start it, and add `restart: unless-stopped` to its service in the Compose "
+        "file, so that it starts with the host.";
+    problem.commands = {"panal start " + name};
+  } else if (verdict.reason == WorkloadReason::kUnhealthy) {
     problem.commands.push_back("panal inspect --format '{{json .State.Health}}' " + name);
   } else if (verdict.reason != WorkloadReason::kCrashLoop) {
     problem.fix = "Fix the cause and start it again. If the container is not needed, remove it.";
@@ -149,13 +210,31 @@ static void note_unchecked_workloads(const WorkloadFindings& findings, DoctorRep
     report.notes.push_back(fmt::format("{} more containers are failing.", findings.omitted_containers));
 }
 
+static Problem missing_health_check_hint(const std::vector<std::string>& names) {
+  return {.kind = ProblemKind::kNoHealthCheck,
+          .message =
+              fmt::format("These workloads have routes but no health check, so they count as working even "
+                          "while they hang: {}{}.",
+                          join(names, ", "), names.size() < kMaxUncheckedSites ? "" : ", and possibly more"),
+          .fix = fmt::format("Give each a health check that sends it a request. The label {}=no ends this "
+                             "hint, and the check of its ports.",
+                             kCheckPortsLabel),
+          .commands = {}};
+}
+
 void check_workloads(const Store* store, const WorkloadFindings& findings, DoctorReport& report) {
   if (store) {
-    for (const auto& [id, ports] : findings.ports)
-      if (const Service* service = store->service(id); service && ports.is_failing())
-        report.problems.push_back(service_port_problem(*service, ports));
+    for (const auto& [id, ports] : findings.ports) {
+      const Service* service = store->service(id);
+      if (!service) continue;
+      if (ports.is_failing()) report.problems.push_back(service_port_problem(*service, ports));
+      if (find_paused_task(*store, ports))
+        report.problems.push_back(paused_task_problem(*store, *service, ports));
+    }
     note_unchecked_workloads(findings, report);
   }
+  if (!findings.without_health_check.empty())
+    report.hints.push_back(missing_health_check_hint(findings.without_health_check));
 
   std::set<std::string> objects;
   for (const NodeContainer& container : findings.containers) {

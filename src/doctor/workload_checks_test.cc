@@ -242,4 +242,57 @@ TEST_CASE("verdict: a node without facts gets a note") {
   CHECK(c.report().notes.at(0).ends_with("have not reported yet: b."));
 }
 
+TEST_CASE("verdict: a paused task does not work, also without ports") {
+  JudgedCluster c;
+  c.add_service(c.make_spec("web", 2));
+  c.advance(1min);
+  NodeFacts reported;
+  for (const ClusterTask& task : c.running("")) {
+    reported.paused_tasks.push_back(task.meta.id);
+    c.facts.record("a", reported);
+    CHECK(c.verdict() == "failing/paused");
+    CHECK(c.workload().working == 2 - reported.paused_tasks.size());
+    const Problem problem = c.report().problems.at(0);
+    CHECK(problem.extent == (c.workload().working > 0 ? ProblemExtent::kPartial : ProblemExtent::kTotal));
+    CHECK(problem.commands.at(0).starts_with("panal unpause web."));
+  }
+  c.facts.record("a", {});
+  CHECK(c.verdict() == "working/");
+}
+
+TEST_CASE("verdict: a lost network explains a failing health check, and a failed start") {
+  JudgedCluster c;
+  ContainerFacts container;
+  container.name = container.service = "app";
+  container.project = "media";
+  container.network_loss = NetworkLoss::kRemoved;
+  for (const ContainerStatus status : {ContainerStatus::kUnhealthy, ContainerStatus::kNotStarted}) {
+    container.status = status;
+    c.report_container(container);
+    CHECK(c.report().problems.at(0).commands ==
+          std::vector<std::string>{"panal compose -p media up -d --force-recreate app"});
+  }
+  container.status = ContainerStatus::kStopped;
+  c.report_container(container);
+  CHECK(c.report().problems.empty());
+}
+
+TEST_CASE("verdict: a service that has left its local data behind does not work") {
+  JudgedCluster c;
+  ServiceSpec spec = c.make_spec("db", 1);
+  Mount& mount = spec.task.container.mounts.emplace_back();
+  mount.type = "volume";
+  mount.source = "data";
+  mount.target = "/data";
+  const std::string id = c.add_service(spec);
+  c.advance(1min);
+  c.add_node("b");
+  CHECK(c.verdict() == "working/");
+  spec.task.placement.constraints = {"node.hostname==b"};
+  c.update(id, spec);
+  c.advance(1min);
+  CHECK(c.verdict() == "failing/data-left");
+  CHECK(c.workload().working == 0U);
+}
+
 }  // namespace panal

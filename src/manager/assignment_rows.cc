@@ -161,6 +161,7 @@ static void add_rows(const Store& store, const Service& s, RowsByKey& rows) {
   if (std::ranges::none_of(s.ports, [](const PortConfig& p) { return p.mode == PublishMode::kIngress; }))
     return;
   trimmed.meta.id = s.meta.id;
+  trimmed.spec.name = s.spec.name;
   for (const PortConfig& port : s.ports) add_mesh_service_port(trimmed, port);
   rows[{kGlobalScope, "mesh-service/" + s.meta.id}] = encode_json(trimmed);
 }

@@ -163,6 +163,8 @@ struct ContainerState {
   // The host or the daemon ended this run, rather than a command or the process itself. The on-failure policy
   // treats that as a failure, but the restart does not increase `restart_count`.
   bool interrupted = false;
+  // A starting daemon found this run ended without an exit status, as after a power cut.
+  bool was_lost = false;
   std::string error;
   WallTime started_at, finished_at;
   std::string health;  // "", starting, healthy, unhealthy

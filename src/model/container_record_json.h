@@ -51,6 +51,7 @@ void fields(A& a, ContainerState& s) {
   a.opt("RootGid", s.root_gid);
   a.opt("Boot", s.boot_id);
   a.opt("CutShort", s.interrupted);
+  a.opt("Lost", s.was_lost);
   a.opt("Cgroup", s.cgroup);
   a("ExitCode", s.exit_code);
   a("Error", s.error);

@@ -18,6 +18,7 @@ namespace panal {
 // The limits of one node's facts, which both the node and the leader enforce. If a list of ports exceeds its
 // limit, the listeners are unknown, because an omitted port would appear to be closed.
 constexpr size_t kMaxContainerFacts = 512, kMaxTaskFacts = 2048, kMaxVolumeFacts = 4096, kMaxPortFacts = 64;
+constexpr size_t kMaxSiteFacts = 8;  // for one container
 constexpr size_t kMaxFactNameBytes = 256, kMaxFactErrorBytes = 512;
 
 // See ContainerFacts::failures.
@@ -44,6 +45,7 @@ struct PortFacts {
   // Published or routed ports that this run has served, and that have been closed for kSettledUptime.
   std::vector<uint16_t> lost = {};
   std::vector<uint16_t> published_late = {};  // They already listened when they were published.
+  bool has_no_health_check = false;           // So nothing tests whether the listeners respond.
   bool operator==(const PortFacts&) const = default;
 };
 
@@ -72,6 +74,16 @@ inline bool from_name(std::string_view name, ContainerStatus& status) {
   return true;
 }
 
+// What has become of the container whose network namespace another one has joined.
+enum class NetworkLoss { kNone, kStopped, kRestarted, kRemoved };
+
+inline constexpr std::array<std::string_view, 4> kNetworkLossNames = {"", "stopped", "restarted", "removed"};
+inline std::string_view name_of(NetworkLoss loss) { return kNetworkLossNames[static_cast<size_t>(loss)]; }
+inline bool from_name(std::string_view name, NetworkLoss& loss) {
+  if (!find_enum(kNetworkLossNames, name, loss)) loss = NetworkLoss::kNone;
+  return true;
+}
+
 // A container that is no task of a service.
 struct ContainerFacts {
   std::string id, name, image;
@@ -91,6 +103,11 @@ struct ContainerFacts {
   bool publishes_other_protocols = false;  // UDP or SCTP
   std::optional<PortFacts> listeners;      // unset if they are unknown or not observed
   bool has_external_route = false;         // It runs, and has a route to the host or the LAN.
+  // The sites whose routes use a port that is not among the reachable listeners, with that port.
+  std::map<std::string, uint16_t> unserved_sites;
+  bool was_lost = false;  // with kExited; see ContainerState::was_lost
+  NetworkLoss network_loss = NetworkLoss::kNone;
+  std::string network_container;  // with a loss: its name, or its short ID if the node no longer knows that
   bool operator==(const ContainerFacts&) const = default;
 };
 
@@ -101,6 +118,9 @@ struct NodeFacts {
   std::vector<std::string> volumes;  // the names of the `local` volumes that have data, sorted
   uint32_t omitted_volumes = 0;
   std::optional<AddressFacts> floating_address = {};
+  bool has_full_disk = false;  // The data root has hardly any room for an image or a container.
+  // The IDs of the tasks that a person has paused, sorted. A commit's or a backup's pause does not count.
+  std::vector<std::string> paused_tasks = {};
   bool operator==(const NodeFacts&) const = default;
 };
 
@@ -111,6 +131,7 @@ void fields(A& a, PortFacts& ports) {
   a("Uptime", ports.uptime);
   a.opt("Lost", ports.lost);
   a.opt("PublishedLate", ports.published_late);
+  a.opt("NoHealthCheck", ports.has_no_health_check);
 }
 template <class A>
 void fields(A& a, ContainerFacts& container) {
@@ -130,6 +151,10 @@ void fields(A& a, ContainerFacts& container) {
   a.opt("OtherProtocols", container.publishes_other_protocols);
   a.opt("Listeners", container.listeners);
   a.opt("ExternalRoute", container.has_external_route);
+  a.opt("UnservedSites", container.unserved_sites);
+  a.opt("Lost", container.was_lost);
+  a.opt("NetworkLoss", container.network_loss);
+  a.opt("NetworkContainer", container.network_container);
 }
 template <class A>
 void fields(A& a, NodeFacts& facts) {
@@ -139,6 +164,8 @@ void fields(A& a, NodeFacts& facts) {
   a.opt("Volumes", facts.volumes);
   a.opt("OmittedVolumes", facts.omitted_volumes);
   a.opt("FloatingAddress", facts.floating_address);
+  a.opt("FullDisk", facts.has_full_disk);
+  a.opt("PausedTasks", facts.paused_tasks);
 }
 
 }  // namespace panal

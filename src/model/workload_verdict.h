@@ -41,14 +41,18 @@ enum class WorkloadReason {
   kCrashLoop,
   kNotStarted,
   kUnhealthy,
+  kPaused,       // A person has paused a task's container, which still receives requests.
+  kNetworkLost,  // The container whose network it shares has ended.
+  kDataLeft,     // A task runs without the data of its `local` volume.
   // Failing, or starting while the grace period lasts for a port that is likely to stay closed.
   kPortClosed,
   kOther,
 };
 
-inline constexpr std::array<std::string_view, 14> kWorkloadReasonNames = {
-    "",           "no-node", "node-down",  "previous-task", "volume",    "device",      "address",
-    "slow-start", "exited",  "crash-loop", "not-started",   "unhealthy", "port-closed", "other"};
+inline constexpr std::array<std::string_view, 17> kWorkloadReasonNames = {
+    "",        "no-node",      "node-down", "previous-task", "volume",      "device",
+    "address", "slow-start",   "exited",    "crash-loop",    "not-started", "unhealthy",
+    "paused",  "network-lost", "data-left", "port-closed",   "other"};
 inline std::string_view name_of(WorkloadReason reason) {
   return kWorkloadReasonNames[static_cast<size_t>(reason)];
 }

@@ -76,7 +76,8 @@ TEST_CASE(
   f.advance(1h);
   f.listeners.reachable = {80, 3000};
   f.run(f.observer.refresh());
-  CHECK(web_facts().listeners.value() == PortFacts{{80, 3000}, {}, Uptime::kLong});
+  CHECK(web_facts().listeners.value() ==
+        PortFacts{.reachable = {80, 3000}, .uptime = Uptime::kLong, .has_no_health_check = true});
 
   HostConfig sidecar;
   sidecar.network_mode = "container:web";
@@ -149,6 +150,53 @@ TEST_CASE("fact observer: a named volume is listed while it has a file") {
   REQUIRE(f.run(f.volumes.remove("data", /*force=*/false)).has_value());
   f.advance(1s);
   CHECK(f.facts().volumes == std::vector<std::string>{"empty"});
+}
+
+TEST_CASE("fact observer: a container has lost the network of one that has stopped or restarted") {
+  FactObserverFixture f;
+  const auto joining = [](const std::string& name) {
+    HostConfig host;
+    host.network_mode = "container:" + name;
+    return host;
+  };
+  const auto losses = [&f] {
+    std::string text;
+    for (const ContainerFacts& container : f.facts().containers)
+      if (container.network_loss != NetworkLoss::kNone)
+        text += container.name + ": " + container.network_container + " " +
+                std::string(name_of(container.network_loss)) + ";";
+    return text;
+  };
+  const auto start = [&f](const LivePtr& live) {
+    REQUIRE(f.run(f.containers.lifecycle().start(live)).has_value());
+    f.advance(1s);
+  };
+  const LivePtr vpn = f.launch("vpn", {});
+  const LivePtr app = f.launch("app", joining("vpn"));
+  const LivePtr exporter = f.launch("exporter", joining("app"));
+  CHECK(losses().empty());
+  f.stop(vpn);
+  CHECK(losses() == "app: vpn stopped;exporter: vpn stopped;");
+  start(vpn);
+  f.stop(exporter);
+  start(exporter);
+  CHECK(losses() == "app: vpn restarted;exporter: vpn restarted;");
+  f.stop(app);
+  start(app);
+  CHECK(losses() == "exporter: vpn restarted;");
+}
+
+TEST_CASE("fact observer: a task counts as paused only if a person has paused it") {
+  FactObserverFixture f;
+  const LivePtr task = f.launch("web.1", {}, {{kTaskLabel, "t1"}}, ContainerOrigin::kSwarm);
+  for (const auto cause : {lifecycle::PauseCause::kCommit, lifecycle::PauseCause::kPauseCommand}) {
+    REQUIRE(f.run(f.containers.lifecycle().pause(task, cause)).has_value());
+    f.advance(1s);
+    CHECK(f.facts().paused_tasks.size() == (cause == lifecycle::PauseCause::kCommit ? 0U : 1U));
+    REQUIRE(f.run(f.containers.lifecycle().unpause(task)).has_value());
+    f.advance(1s);
+    CHECK(f.facts().paused_tasks.empty());
+  }
 }
 
 }  // namespace panal

@@ -63,6 +63,7 @@ static ContainerStatus status_without_process(const Container& c, const lifecycl
     return has_health_check(c) ? ContainerStatus::kStarting : ContainerStatus::kRunning;
   }
   if (memory.activity == lifecycle::Activity::kStarting) return ContainerStatus::kStarting;
+  if (state.was_lost) return ContainerStatus::kExited;
   // A record from Docker has no boot ID, and does not say whether a shutdown has ended the run.
   const bool may_be_interrupted = state.interrupted || (state.boot_id.empty() && state.exit_code != 0);
   return may_be_interrupted ? ContainerStatus::kStopped : ContainerStatus::kExited;
@@ -105,6 +106,7 @@ std::optional<ContainerFacts> make_container_facts(const Container& c, const lif
   facts.is_out_of_memory = history.is_out_of_memory();
   if (facts.status == ContainerStatus::kStopped) return facts;
   facts.failures = history.failures();
+  facts.was_lost = facts.status == ContainerStatus::kExited && c.state.was_lost;
   if (facts.status == ContainerStatus::kNotStarted) facts.start_error = c.state.error;
   if (!is_up(c.state.phase) || facts.status == ContainerStatus::kRestarting) return facts;
 

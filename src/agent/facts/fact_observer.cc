@@ -1,8 +1,10 @@
 #include "agent/facts/fact_observer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/facts/container_facts.h"
+#include "agent/facts/shared_network.h"
 #include "agent/facts/task_ports.h"
 #include "agent/task_container.h"
 #include "model/port_check_label.h"
@@ -20,8 +22,7 @@ static constexpr std::array<std::string_view, 6> kFactEventActions = {"create", 
                                                                       "unpause", "rename", "update"};
 
 FactObserver::FactObserver(Deps deps)
-    : deps_(std::move(deps)),
-      volumes_(deps_.loop, deps_.containers.volumes(), deps_.containers.host_files()) {}
+    : deps_(std::move(deps)), volumes_(deps_.loop, deps_.containers.volumes()) {}
 
 void FactObserver::start() {
   Containers& containers = deps_.containers;
@@ -52,6 +53,10 @@ void FactObserver::stop() {
 void FactObserver::set_floating_address(const std::optional<AddressFacts>& facts) {
   floating_address_ = facts;
   wake();
+}
+
+void FactObserver::set_full_disk(bool is_full) {
+  if (std::exchange(has_full_disk_, is_full) != is_full) wake();
 }
 
 // A run can end, and the next one begin, between two passes, so the history is updated at once.
@@ -219,36 +224,64 @@ Task<void> FactObserver::look_at_ports(std::string container_id) {
     ports->record(found ? &*found : nullptr, now);
 }
 
+// `facts` must already have its status and its listeners.
+void FactObserver::add_network_facts(const Container& container, Entry& entry, ContainerFacts& facts) const {
+  facts.has_external_route = is_up(container.state.phase) && facts.status != ContainerStatus::kRestarting &&
+                             deps_.routes.has_external_route(container.id);
+  if (facts.listeners) {
+    // The node decides this, because the facts do not have the numbers of those ports.
+    facts.publishes_other_protocols = may_serve_only_other_protocols(
+        container.ports, &PublishedPort::port, routed_ports(container), *facts.listeners);
+    facts.unserved_sites = deps_.routes.sites_of(container.id, container.config);
+    std::erase_if(facts.unserved_sites, [&facts](const auto& site) {
+      return std::ranges::count(facts.listeners->reachable, site.second) > 0;
+    });
+  }
+
+  const auto find = [this](const std::string& reference) -> const Container* {
+    const auto live = records().find(reference);
+    return live ? &(*live)->record : nullptr;
+  };
+  const SharedNetwork shared = inspect_shared_network(container, find);
+  if (!shared.owner_name.empty() &&
+      (shared.loss != NetworkLoss::kRemoved || entry.network_owner_name.empty()))
+    entry.network_owner_name = shared.owner_name;
+  facts.network_loss = shared.loss;
+  if (shared.loss != NetworkLoss::kNone)
+    entry.networkless_run = container.state.started_at;
+  else if (is_up(container.state.phase) && entry.networkless_run == container.state.started_at)
+    facts.network_loss = NetworkLoss::kRestarted;
+  if (facts.network_loss != NetworkLoss::kNone) facts.network_container = entry.network_owner_name;
+}
+
 // Also removes the entries that are no longer needed.
 NodeFacts FactObserver::collect_facts() {
   NodeFacts facts;
   for (auto it = entries_.begin(); it != entries_.end();) {
-    const auto& [id, entry] = *it;
+    auto& [id, entry] = *it;
     const LiveContainer& live = live_container(id);
-    const std::set<uint16_t> routed = routed_ports(live.record);
-    auto container = make_container_facts(live.record, live.memory, entry.history, routed);
-    if (!container && !is_up(live.record.state.phase)) {
+    const Container& record = live.record;
+    auto container = make_container_facts(record, live.memory, entry.history, routed_ports(record));
+    if (!container && !is_up(record.state.phase)) {
       it = entries_.erase(it);
       continue;
     }
 
-    const std::optional<PortFacts> listeners = entry.ports ? entry.ports->facts() : std::nullopt;
+    std::optional<PortFacts> listeners = entry.ports ? entry.ports->facts() : std::nullopt;
+    if (listeners) listeners->has_no_health_check = record.state.health.empty();
     if (container) {
       container->listeners = listeners;
-      container->has_external_route = is_up(live.record.state.phase) &&
-                                      container->status != ContainerStatus::kRestarting &&
-                                      deps_.routes.has_external_route(id);
-      // The node decides this, because the facts do not have the numbers of those ports.
-      container->publishes_other_protocols =
-          listeners &&
-          may_serve_only_other_protocols(live.record.ports, &PublishedPort::port, routed, *listeners);
+      add_network_facts(record, entry, *container);
       facts.containers.push_back(std::move(*container));
-    } else if (listeners && live.record.managed_by_swarm) {
-      facts.tasks[task_id_of(live.record)] = *listeners;
+    } else if (record.managed_by_swarm) {
+      if (listeners) facts.tasks[task_id_of(record)] = *listeners;
+      if (record.state.phase == Phase::kPaused && !record.paused_for_commit)
+        facts.paused_tasks.push_back(task_id_of(record));
     }
     ++it;
   }
   facts.floating_address = floating_address_;
+  facts.has_full_disk = has_full_disk_;
   facts.volumes.assign(volumes_.with_data().begin(), volumes_.with_data().end());
   return facts;
 }

@@ -32,6 +32,7 @@ class FactObserver final : public FactSource {
   void assign(const Assignments& assignments) override;
   Task<void> refresh() override;
   void set_floating_address(const std::optional<AddressFacts>& facts);
+  void set_full_disk(bool is_full);
 
  private:
   // Exists for each container that is up or reported, and for one that has changed since the last pass.
@@ -42,6 +43,10 @@ class FactObserver final : public FactSource {
     // Since when this container and all those that share its network namespace have been ready.
     std::optional<MonoTime> ready_since;
     std::optional<PortWatch> ports;
+    std::string network_owner_name;  // It outlasts the removal of that container.
+    // The start time of a run that has lost its shared network. It stays lost when a container in between
+    // rejoins.
+    std::optional<WallTime> networkless_run;
   };
 
   void track(const Container& container);
@@ -56,6 +61,7 @@ class FactObserver final : public FactSource {
   std::set<uint16_t> routed_ports(const Container& container) const;
   std::set<std::string> mounted_volumes() const;
   Task<void> look_at_ports(std::string container_id);
+  void add_network_facts(const Container& container, Entry& entry, ContainerFacts& facts) const;
   NodeFacts collect_facts();
 
   const Records& records() const { return deps_.containers.records(); }
@@ -67,6 +73,7 @@ class FactObserver final : public FactSource {
   std::map<std::string, std::set<uint16_t>> task_ports_;  // See collect_task_ports().
   VolumeContents volumes_;
   std::optional<AddressFacts> floating_address_;
+  bool has_full_disk_ = false;
 
   bool needs_pass_ = false;
   uint64_t requested_refreshes_ = 0, finished_refreshes_ = 0;

@@ -5,6 +5,10 @@
 #include "base/log.h"
 #include "doctor/certificate_file.h"
 #include "doctor/problem_list.h"
+#include "doctor/share_check.h"
+#include "engine/containers/port_owner.h"
+#include "engine/containers/user_paths.h"
+#include "engine/disk/disk_usage.h"
 #include "model/swarm_ports.h"
 #include "node/addresses.h"
 #include "node/swarm_node.h"
@@ -87,7 +91,8 @@ void NodeInspector::add_network_facts(DaemonFacts& facts) const {
   }
   for (const auto& problem : deps_.networks.kernel().firewall_status().problems)
     facts.firewall_problems.emplace_back(problem.description, problem.fix);
-  for (const auto& warning : deps_.networks.mesh_ports().warnings())
+  for (const auto& warning :
+       deps_.networks.mesh_ports().warnings(port_owner_finder(deps_.containers.records())))
     facts.port_conflicts.push_back(warning.substr(warning.find(' ') + 1));  // without "WARNING:"
 }
 
@@ -140,9 +145,17 @@ MembershipFacts NodeInspector::membership() const {
 
 Task<DoctorReport> NodeInspector::check_this_host() {
   HostFacts facts = co_await source_.facts();
+  facts.storage.consumers = co_await deps_.disk.consumers();
   add_network_facts(facts.daemon);
   facts.swarm = membership();
-  co_return DoctorReport{.problems = check_host(facts), .notes = {}, .hints = find_host_hints(facts)};
+  DoctorReport report{.problems = check_host(facts), .notes = {}, .hints = find_host_hints(facts)};
+
+  UserPaths in_use;
+  for (const auto& [id, live] : deps_.containers.all())
+    if (is_running(live->record.state.phase)) in_use.merge(mount_paths(live->record));
+  for (const UnresponsiveShare& share : co_await deps_.volumes.shares().survey(std::move(in_use)))
+    report.problems.push_back(unresponsive_share_problem(share));
+  co_return report;
 }
 
 Task<DoctorReport> NodeInspector::check_this_node() {

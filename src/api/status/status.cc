@@ -103,6 +103,7 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
   status.omitted_workloads = list.omitted;
   ProblemMonitor::Reports reports = co_await deps.problems->known_reports();
   mark_routes_with_open_ports(deps, reports.findings, reports.ingress);
+  add_closed_remote_routes(reports.findings.containers, reports.ingress);
   add_site_rows(reports.ingress, index_route_containers(deps.containers), deps.loop.wall_now(), status);
 
   // Both may have to wait for another node.

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "engine/containers/host_devices.h"
+#include "engine/containers/port_owner.h"
 #include "engine/disk/disk_usage.h"
 #include "engine/volumes/plugins.h"
 #include "io/ui_files.h"
@@ -148,7 +149,9 @@ static void add_swarm_fields(const SwarmNode& swarm, JsonObject& out) {
 // Returns the warnings that can change while the daemon runs.
 static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   std::vector<std::string> warnings = deps.networks.kernel().warnings();
-  for (const auto& warning : deps.networks.mesh_ports().warnings()) warnings.push_back(warning);
+  for (const auto& warning :
+       deps.networks.mesh_ports().warnings(port_owner_finder(deps.containers.records())))
+    warnings.push_back(warning);
   for (const auto& warning : swarm_warnings(deps.swarm)) warnings.push_back(warning);
   const std::vector<std::string> problems = co_await deps.problems->warnings();
   warnings.insert(warnings.end(), problems.begin(), problems.end());
@@ -281,7 +284,7 @@ static Task<Result<>> handle_info(ApiDeps& deps, Call& call) {
   const CdiDevices cdi = co_await blocking(deps.loop, read);
   add_cdi_devices(cdi, api_minor_version(call.request()), out);
   out["NEventsListener"] = deps.events.listeners();
-  out["NFd"] = std::ssize(list_dir("/proc/self/fd"));
+  out["NFd"] = std::ssize(list_dir_or_empty("/proc/self/fd"));
   // The daemon is not a Go program, so this is a placeholder.
   out["NGoroutines"] = 1;
   out["GenericResources"] = null_if_empty(system.generic_resources);

@@ -99,7 +99,10 @@ bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict) {
 }
 
 std::string closed_port_message(const std::optional<WorkloadVerdict>& verdict) {
-  return verdict && verdict->reason == WorkloadReason::kPortClosed ? verdict->message : "";
+  if (!verdict) return "";
+  return verdict->reason == WorkloadReason::kPortClosed || verdict->reason == WorkloadReason::kPaused
+             ? verdict->message
+             : "";
 }
 
 WaitStatus ConvergenceTracker::observe(const ServiceSnapshot& snapshot, MonoTime now) {

@@ -79,7 +79,7 @@ class ConvergenceTracker {
 
 bool reports_unknown_state(const std::optional<WorkloadVerdict>& verdict);
 
-// Returns the daemon's message if it has found or suspects a closed port, and otherwise an empty string.
+// Returns the daemon's message on a paused task or a port that may be closed, and otherwise an empty string.
 std::string closed_port_message(const std::optional<WorkloadVerdict>& verdict);
 
 }  // namespace panal::cli

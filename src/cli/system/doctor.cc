@@ -11,6 +11,7 @@
 #include "cli/command/tables.h"
 #include "cli/format/problems.h"
 #include "cli/format/values.h"
+#include "cli/system/problem_output.h"
 #include "client/process.h"
 #include "client/system.h"
 #include "io/request_head.h"
@@ -20,6 +21,7 @@ namespace panal::cli {
 namespace {
 
 constexpr int kPingTimeoutMs = 10'000;
+constexpr size_t kMaxProblemOutputs = 5;  // Each can take a few seconds.
 constexpr std::string_view kDefaultSocket = "/var/run/panal.sock";
 
 bool is_local(const Session& session) { return session.client.address().host.starts_with("unix://"); }
@@ -123,14 +125,22 @@ void complete_problems(DoctorReport& report) {
   }
 }
 
-void print_problem(const Problem& problem, const std::string& tag) {
+void print_problem(const Problem& problem, const std::string& tag,
+                   const std::vector<std::string>& output = {}) {
   const std::string node = problem.node.empty() ? "" : problem.node + ": ";
   std::puts(problem_line("[" + tag + "] " + node + problem.message).c_str());
+  for (const std::string& line : output) std::puts(("  " + line).c_str());
   std::puts(problem.fix.empty() ? "" : (format_fix(problem) + "\n").c_str());
 }
 
-void print_report(const DoctorReport& report) {
-  for (const Problem& problem : report.problems) print_problem(problem, problem.kind.check());
+void print_report(const Session& session, const DoctorReport& report) {
+  size_t outputs = 0;
+  for (const Problem& problem : report.problems) {
+    std::vector<std::string> output;
+    if (outputs < kMaxProblemOutputs) output = read_problem_output(session.client, problem);
+    outputs += !output.empty();
+    print_problem(problem, problem.kind.check(), output);
+  }
   for (const Problem& hint : report.hints) print_problem(hint, "hint");
   std::fflush(stdout);
   for (const auto& note : report.notes) std::fprintf(stderr, "%s\n", problem_line(note).c_str());
@@ -149,7 +159,7 @@ Result<int> run_doctor(Session& session) {
   if (format == "json")
     std::puts(encode_json(report).c_str());
   else
-    print_report(report);
+    print_report(session, report);
   return report.problems.empty() ? 0 : 1;
 }
 

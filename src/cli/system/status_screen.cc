@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <map>
 
@@ -142,17 +141,31 @@ StatusTable site_status_table(const StatusReport& status) {
   return table;
 }
 
-std::string render_status_rows(const TableRows& rows, size_t columns) {
+// A message that does not fit beside its row goes below it, as long as there are spare lines.
+std::string render_status_rows(const TableRows& rows, size_t columns, size_t& spare_lines) {
+  std::vector<std::string> lines = split(format_table(rows, {.gap = 2}), '\n');
+  const bool has_messages = rows.front().back().empty();
   std::string out;
-  for (std::string& line : split(format_table(rows, {.gap = 2}), '\n')) {
+  for (size_t i = 0; i < rows.size(); ++i) {
+    std::string& line = lines.at(i);
     line.erase(line.find_last_not_of(' ') + 1);
-    if (!line.empty()) out += cut_to_width(line, columns) + "\n";
+    std::string below;
+    if (const std::string message(trim(rows[i].back()));
+        has_messages && !message.empty() && display_width(line) > columns) {
+      below = wrap_status_text("  " + message, columns);
+      if (count_status_lines(below) > spare_lines)
+        below.clear();
+      else
+        line = trim(line.substr(0, line.size() - message.size()));
+    }
+    spare_lines -= count_status_lines(below);
+    out += cut_to_width(line, columns) + "\n" + below;
   }
   return out;
 }
 
 // The rows that do not fit are counted by their states.
-std::string render_status_table(const StatusTable& table, size_t columns) {
+std::string render_status_table(const StatusTable& table, size_t columns, size_t& spare_lines) {
   if (table.rows.empty()) return "";
   TableRows rows = {table.headings};
   std::vector<std::string> hidden_states;
@@ -169,11 +182,12 @@ std::string render_status_table(const StatusTable& table, size_t columns) {
   for (const std::string& state : hidden_states) parts.push_back(fmt::format("{} {}", hidden[state], state));
   if (table.omitted > 0) parts.push_back(fmt::format("{} not listed", table.omitted));
   const std::string more = parts.empty() ? "" : wrap_status_text("... and " + join(parts, ", "), columns);
-  return "\n" + render_status_rows(rows, columns) + more;
+  return "\n" + render_status_rows(rows, columns, spare_lines) + more;
 }
 
-// The tables take turns, first for the rows that need attention and then for the others.
-void share_status_lines(std::vector<StatusTable>& tables, size_t lines) {
+// The tables take turns, first for the rows that need attention and then for the others. Returns the lines
+// that they use.
+size_t share_status_lines(std::vector<StatusTable>& tables, size_t lines) {
   size_t used = 0;
   for (StatusTable& table : tables) {
     std::ranges::stable_partition(table.rows, &StatusRow::needs_attention);
@@ -192,6 +206,7 @@ void share_status_lines(std::vector<StatusTable>& tables, size_t lines) {
         has_grown = true;
       }
     }
+  return used;
 }
 
 std::string render_status_protection(const StatusReport& status, size_t columns) {
@@ -202,7 +217,8 @@ std::string render_status_protection(const StatusReport& status, size_t columns)
         {status_name_cell(protection.name),
          std::string(protection.state == WorkloadState::kStopped ? "off" : name_of(protection.state)),
          problem_line(protection.message)});
-  return "\n" + render_status_rows(rows, columns);
+  size_t spare_lines = kMaxStatusMessageLines;
+  return "\n" + render_status_rows(rows, columns, spare_lines);
 }
 
 // ---- Problems
@@ -221,16 +237,9 @@ std::string render_status_problem(const Problem& problem, size_t columns) {
   return out;
 }
 
-// These often last for months, on a host whose workloads run.
-bool is_host_limitation(const Problem& problem) {
-  using enum ProblemKind;
-  return std::ranges::any_of(std::array{kKernel, kCgroup, kProgramVersion, kApparmor, kSelinux,
-                                        kDockerLeftover, kBoot, kConfigIgnored, kMetrics, kDns, kClock},
-                             [&](ProblemKind kind) { return problem.kind == kind; });
-}
-
 std::string render_status_problems(DoctorReport report, size_t columns) {
-  std::ranges::stable_sort(report.problems, {}, is_host_limitation);
+  std::ranges::stable_sort(report.problems, {},
+                           [](const Problem& problem) { return problem.kind.is_host_limitation(); });
   std::string out;
   size_t shown = 0;
   for (const Problem& problem : report.problems) {
@@ -321,9 +330,12 @@ std::string render_status(const StatusReport& status, size_t columns) {
   if (status.nodes.empty())
     for (const std::string& note : status.report.notes) end += wrap_status_text(note, columns);
 
-  share_status_lines(tables,
-                     kStatusScreenLines - std::min(kStatusScreenLines, count_status_lines(out + end)));
-  for (const StatusTable& table : tables) out += render_status_table(table, columns);
+  // The messages of the rows that need attention are worth more than the last rows of a long table.
+  const size_t lines = kStatusScreenLines - std::min(kStatusScreenLines, count_status_lines(out + end));
+  const size_t reserved =
+      list_status_doubts(status, tables).empty() ? 0 : std::min(lines, kMaxStatusMessageLines);
+  size_t spare_lines = lines - std::min(lines, share_status_lines(tables, lines - reserved));
+  for (const StatusTable& table : tables) out += render_status_table(table, columns, spare_lines);
   return out + end;
 }
 

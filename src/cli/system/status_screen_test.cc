@@ -79,4 +79,14 @@ TEST_CASE("status screen: it names the nodes that were not checked") {
   CHECK(lines.at(1).ends_with("before 0.13.0 or do not respond: node1."));
 }
 
+TEST_CASE("status screen: a long message goes below its row") {
+  StatusReport status = make_working_status(2);
+  WorkloadVerdict& workload = status.workloads[0];
+  workload.name = "nextcloud-database-1";
+  workload.state = WorkloadState::kFailing;
+  workload.message = "it keeps restarting; its last run exited with code 137 (out of memory)";
+  CHECK(render_status(status, 80).contains("  failing\n  " + workload.message + "\n"));
+  CHECK(render_status(status, 200).contains("  failing  " + workload.message + "\n"));
+}
+
 }  // namespace panal::cli

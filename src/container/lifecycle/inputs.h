@@ -77,6 +77,7 @@ struct Exited {
   bool oom_killed = false;
   Trigger trigger = Trigger::kExit;
   bool lost_in_reboot = false;  // a reboot ended the run, so the restart policy treats it as interrupted
+  bool has_no_status = false;   // nothing recorded the exit, so `exit_code` is a substitute
 };
 struct OomKilled {};
 struct HealthProbed {

@@ -169,6 +169,7 @@ Result<> Step::on(const SetupDone& input) {
   c.state.error.clear();
   c.state.oom_killed = false;
   c.state.interrupted = false;
+  c.state.was_lost = false;
   c.state.health = has_health_check(c) ? "starting" : "";
   c.state.health_failures = 0;
   c.state.health_log.clear();
@@ -346,6 +347,7 @@ Result<> Step::on(const Exited& input) {
   c.state.exit_code = input.exit_code;
   c.state.finished_at = context_.now;
   c.state.interrupted = memory().interrupted || input.lost_in_reboot || context_.stopping_containers;
+  c.state.was_lost = input.has_no_status;
   c.state.oom_killed |= input.oom_killed;
   c.state.pid = 0;
   c.state.pid_start = 0;

@@ -45,11 +45,18 @@ static PublishedPort binding(const MeshPorts::Key& key, bool is_loopback, bool i
   return port;
 }
 
-static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict conflict) {
+// `service` is empty if its name is unknown, as with a leader of an earlier release.
+static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict conflict,
+                            const std::string& service = "",
+                            const MeshPorts::FindContainer& find_container = {}) {
+  std::string user = "a process";
+  if (conflict == MeshPorts::Conflict::kContainer) {
+    const std::string name = find_container ? find_container(key) : "";
+    user = name.empty() ? "a container" : "the container " + name;
+  }
   const bool loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
-  return fmt::format("port {}/{} is in use by a {} on this node, so the routing mesh does not publish it {}",
-                     key.second, key.first,
-                     conflict == MeshPorts::Conflict::kContainer ? "container" : "process",
+  return fmt::format("port {}/{} is in use by {} on this node, so the routing mesh does not publish {} {}",
+                     key.second, key.first, user, service.empty() ? "it" : "the service " + service,
                      loopback ? "on this node's loopback addresses" : "here until it is free");
 }
 
@@ -126,21 +133,25 @@ bool MeshPorts::lacks_ipv6_binding(const Key& key) const {
   return it != ports_.end() && it->second.has_ipv4 && !it->second.has_ipv6_relay;
 }
 
-std::vector<std::string> MeshPorts::warnings() const {
+std::vector<std::string> MeshPorts::warnings(const FindContainer& find_container) const {
   std::vector<std::string> out;
-  for (const auto& [key, state] : ports_)
-    if (state.conflict != Conflict::kNone) out.push_back("WARNING: " + describe(key, state.conflict));
+  for (const auto& [key, state] : ports_) {
+    if (state.conflict == Conflict::kNone) continue;
+    const std::string service = service_names_.contains(key) ? service_names_.at(key) : "";
+    out.push_back("WARNING: " + describe(key, state.conflict, service, find_container));
+  }
   return out;
 }
 
-std::vector<std::string> MeshPorts::warnings_for(const std::set<Key>& keys) const {
+std::vector<std::string> MeshPorts::warnings_for(const std::set<Key>& keys, const std::string& service,
+                                                 const FindContainer& find_container) const {
   std::vector<std::string> out;
   Listeners listeners;
   for (const auto& key : keys) {
     const auto known = ports_.find(key);
     // A port that the mesh has not tried to bind yet is checked now.
     const Conflict found = known != ports_.end() ? known->second.conflict : find_conflict(key, listeners);
-    if (found != Conflict::kNone) out.push_back(describe(key, found));
+    if (found != Conflict::kNone) out.push_back(describe(key, found, service, find_container));
   }
   return out;
 }

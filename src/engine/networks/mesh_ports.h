@@ -30,6 +30,7 @@ class MeshPorts {
   // Binds the new ports and releases those that are no longer wanted. Those that are also in `loopback` are
   // bound to 127.0.0.1 and ::1 instead of all addresses.
   void reconcile(const std::set<Key>& wanted, const std::set<Key>& loopback = {});
+  void set_service_names(std::map<Key, std::string> names) { service_names_ = std::move(names); }
   // Tries again to bind the ports that were in use. Returns true if it has bound a port or a conflict has
   // changed.
   bool retry(MonoTime now);
@@ -38,12 +39,15 @@ class MeshPorts {
   // Returns whether the mesh has bound the port on IPv4 but not on IPv6, because the IPv6 port was in use or
   // the host has no IPv6. The mesh then does not serve the port over IPv6.
   bool lacks_ipv6_binding(const Key& key) const;
+  // Returns the name of the container that publishes the port, or an empty string.
+  using FindContainer = std::function<std::string(const Key&)>;
   // One sentence for each port that this node leaves to another user.
-  std::vector<std::string> warnings() const;
+  std::vector<std::string> warnings(const FindContainer& find_container = {}) const;
   // One sentence for each of these ports that a container or host process uses, whether or not the mesh
   // publishes it. Service requests return them, and the HTTP ingress uses them to test whether a port is
   // free.
-  std::vector<std::string> warnings_for(const std::set<Key>& keys) const;
+  std::vector<std::string> warnings_for(const std::set<Key>& keys, const std::string& service = "",
+                                        const FindContainer& find_container = {}) const;
 
  private:
   struct State {
@@ -58,6 +62,7 @@ class MeshPorts {
 
   Deps deps_;
   std::map<Key, State> ports_;
+  std::map<Key, std::string> service_names_;
   MonoTime listeners_checked_{};
 };
 

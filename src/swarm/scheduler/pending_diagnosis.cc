@@ -151,6 +151,11 @@ static std::string label_command(const Constraint& constraint, const Node& node,
   return "docker node update " + flag + " " + node_name;
 }
 
+bool exceeds_node(const TaskSpec& spec, const Node& node) {
+  return spec.reservations.nano_cpus > node.description.nano_cpus ||
+         spec.reservations.memory_bytes > node.description.memory_bytes;
+}
+
 // Returns a docker command that removes the obstacle, or an empty string if none is known.
 std::string PendingDiagnoser::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
                                               const Node& node) const {
@@ -161,6 +166,8 @@ std::string PendingDiagnoser::suggest_command(const Obstacle& obstacle, const Cl
   if (obstacle.code == ObstacleCode::kMaxReplicas)
     return fmt::format("docker service update --replicas-max-per-node {} {}", obstacle.needed + 1,
                        task.service_name);
+  // A reservation beyond the node's size is a mistake, and the right one is not simply all that is free.
+  if (exceeds_node(task.spec, node)) return "";
   // 4 MiB is the smallest valid memory reservation.
   if (obstacle.code == ObstacleCode::kMemory && obstacle.free >= 4 << 20)
     return fmt::format("docker service update --reserve-memory {}m {}",

@@ -70,6 +70,9 @@ struct PendingDiagnosis {
   std::optional<UnmetConstraint> unmet_constraint;
 };
 
+// Whether the spec reserves more CPUs or memory than the whole node has.
+bool exceeds_node(const TaskSpec& spec, const Node& node);
+
 // Explains many tasks of one store, which must not change meanwhile. Tasks with the same requirements share
 // one result.
 class PendingDiagnoser {

@@ -23,6 +23,14 @@ static std::string describe_container_exit(const ContainerFacts& container) {
                      container.is_out_of_memory ? " (out of memory)" : "");
 }
 
+static std::string describe_network_loss(const ContainerFacts& container) {
+  const char* event = "was removed or replaced";
+  if (container.network_loss == NetworkLoss::kStopped) event = "is not running";
+  if (container.network_loss == NetworkLoss::kRestarted) event = "has restarted";
+  return fmt::format("it has no network, because it shared that of {}, which {}", container.network_container,
+                     event);
+}
+
 static void decide_on_container(const ContainerFacts& container, WorkloadVerdict& verdict) {
   const auto set_failing = [&verdict](WorkloadReason reason, std::string message) {
     verdict.state = WorkloadState::kFailing;
@@ -41,7 +49,11 @@ static void decide_on_container(const ContainerFacts& container, WorkloadVerdict
   } else if (status == ContainerStatus::kExited) {
     verdict.exit_code = container.exit_code;
     if (should_keep_running && container.exit_code != 0)
-      set_failing(WorkloadReason::kExited, "it has " + describe_container_exit(container));
+      set_failing(WorkloadReason::kExited,
+                  container.was_lost ? "it has not started after a power cut or a restart of the host"
+                                     : "it has " + describe_container_exit(container));
+  } else if (container.network_loss != NetworkLoss::kNone) {
+    set_failing(WorkloadReason::kNetworkLost, describe_network_loss(container));
   } else if (container.failures >= kCrashLoopFailures) {
     verdict.exit_code = container.exit_code;
     set_failing(WorkloadReason::kCrashLoop,

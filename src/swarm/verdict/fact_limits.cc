@@ -1,6 +1,7 @@
 #include "swarm/verdict/fact_limits.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "image/registry_message.h"
 
@@ -49,10 +50,13 @@ static void limit_task_facts(std::map<std::string, PortFacts>& tasks) {
 }
 
 static void limit_container_facts(ContainerFacts& container) {
-  for (std::string* name :
-       {&container.id, &container.name, &container.image, &container.project, &container.service})
+  for (std::string* name : {&container.id, &container.name, &container.image, &container.project,
+                            &container.service, &container.network_container})
     printable_fact(*name, kMaxFactNameBytes).swap(*name);  // An assignment could keep the old capacity.
   printable_fact(container.start_error, kMaxFactErrorBytes).swap(container.start_error);
+  for (const auto& [site, port] : std::exchange(container.unserved_sites, {}))
+    if (container.unserved_sites.size() < kMaxSiteFacts)
+      container.unserved_sites[printable_fact(site, kMaxFactNameBytes)] = port;
 
   std::optional<PortFacts>& listeners = container.listeners;
   if (!limit_port_lists(container.published_ports, container.routed_ports)) listeners.reset();
@@ -76,11 +80,13 @@ static int omission_rank(const ContainerFacts& container) {
   if (status == kExited) return container.exit_code != 0 ? 2 : 4;
   if (status == kUnhealthy || status == kRestarting || status == kNotStarted || container.failures > 0)
     return 0;
-  return has_closed_port_fact(container) ? 1 : 3;
+  return has_closed_port_fact(container) || container.network_loss != NetworkLoss::kNone ? 1 : 3;
 }
 
 NodeFacts limit_facts(NodeFacts facts) {
   limit_task_facts(facts.tasks);
+  for (std::string& id : facts.paused_tasks) printable_fact(id, kMaxFactNameBytes).swap(id);
+  sort_and_truncate(facts.paused_tasks, kMaxTaskFacts);
   if (std::optional<AddressFacts>& floating = facts.floating_address) {
     printable_fact(floating->address, kMaxFactNameBytes).swap(floating->address);
     printable_fact(floating->error, kMaxFactErrorBytes).swap(floating->error);

@@ -5,6 +5,7 @@
 
 #include "model/cluster_state.h"
 #include "model/status_report.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/verdict/service_verdict.h"
 
 namespace panal {
@@ -19,13 +20,24 @@ static int attention_rank(WorkloadState state) {
 static void collect_port_findings(const Store& store, const LeaderFacts& facts, WallTime now,
                                   WorkloadFindings& findings) {
   std::vector<std::pair<std::string, ServicePorts>> found;
-  for (const auto& [id, service] : store.services)
+  for (const auto& [id, service] : store.services) {
     if (ServicePorts ports = judge_service_ports(store, facts, service, now); !ports.empty())
       found.emplace_back(id, std::move(ports));
-  std::stable_partition(found.begin(), found.end(),
-                        [](const auto& entry) { return entry.second.is_failing(); });
+    if (findings.without_health_check.size() < kMaxUncheckedSites &&
+        has_unchecked_routes(store, facts.reported, service))
+      findings.without_health_check.push_back(service.spec.name);
+  }
+  std::stable_partition(found.begin(), found.end(), [](const auto& entry) {
+    return entry.second.is_failing() || entry.second.paused_tasks > 0;
+  });
   found.resize(std::min(found.size(), kMaxPortFindings));
   findings.ports.insert(found.begin(), found.end());
+}
+
+static void note_missing_health_check(const ContainerFacts& container, WorkloadFindings& findings) {
+  if (!container.routed_ports.empty() && container.listeners && container.listeners->has_no_health_check &&
+      findings.without_health_check.size() < kMaxUncheckedSites)
+    findings.without_health_check.push_back(container.name);
 }
 
 static void collect_container_findings(const Store& store, const ReportedFacts& facts,
@@ -49,6 +61,7 @@ static void collect_container_findings(const Store& store, const ReportedFacts& 
       const WorkloadState last = judge_container_facts(container).state;
       const WorkloadState state = node.state == NodeState::kDown ? WorkloadState::kUnknown : last;
       ++findings.container_counts[std::string(name_of(state))];
+      note_missing_health_check(container, findings);
       if (query.lists_all_containers || last == WorkloadState::kFailing)
         candidates.push_back({attention_rank(state), &node, &container});
     }
@@ -103,8 +116,20 @@ void add_own_containers(const std::string& node_id, const std::string& node_name
                         WorkloadFindings& findings) {
   for (const ContainerFacts& container : facts.containers) {
     ++findings.container_counts[std::string(name_of(judge_container_facts(container).state))];
+    note_missing_health_check(container, findings);
     findings.containers.push_back({.node_id = node_id, .node = node_name, .facts = container});
   }
+}
+
+// It is not a part of judge_service(), because a deployment that moves a service away from its data succeeds
+// with a warning.
+static void account_for_missing_data(const Store& store, const Service& service, WorkloadVerdict& verdict) {
+  if (verdict.state != WorkloadState::kWorking) return;
+  verdict.message = describe_missing_data(store, service);
+  if (verdict.message.empty()) return;
+  verdict.state = WorkloadState::kFailing;
+  verdict.reason = WorkloadReason::kDataLeft;
+  verdict.working -= std::min<uint64_t>(verdict.working, 1);
 }
 
 WorkloadVerdict judge_workload(const Store& store, const Service& service, const WorkloadFindings& findings,
@@ -112,6 +137,7 @@ WorkloadVerdict judge_workload(const Store& store, const Service& service, const
   const auto found = findings.ports.find(service.meta.id);
   const ServicePorts ports = found == findings.ports.end() ? ServicePorts{} : found->second;
   WorkloadVerdict verdict = judge_service(store, service, ports, now).workload;
+  account_for_missing_data(store, service, verdict);
   if (findings.source != WorkloadFindings::Source::kNone) return verdict;
   verdict.state = WorkloadState::kUnknown;
   verdict.reason = WorkloadReason::kNone;

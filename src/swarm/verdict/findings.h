@@ -8,6 +8,7 @@ namespace panal {
 
 // The limits of one response. What needs attention is omitted last.
 constexpr size_t kMaxPortFindings = 2000, kMaxFailingContainers = 500, kMaxUnreportedNodeNames = 5;
+constexpr size_t kMaxUncheckedSites = 10;
 
 struct FindingQuery {
   std::string asking_node_id = {};  // It knows its own containers best, so they are left out.
@@ -36,6 +37,8 @@ struct WorkloadFindings {
   std::map<std::string, AddressFacts> floating_address;  // by node ID; only of connected nodes
   // With a floating address, the names of the running standalone containers that have routes, by node ID.
   std::map<std::string, std::vector<std::string>> standalone_sites;
+  // The names of the first few services and containers that have routes, but no health check.
+  std::vector<std::string> without_health_check;
 };
 
 WorkloadFindings collect_findings(const Store& store, const LeaderFacts& facts, const FindingQuery& query,
@@ -74,6 +77,7 @@ void fields(A& a, WorkloadFindings& findings) {
   a.opt("UnreportedNodes", findings.unreported_nodes);
   a.opt("FloatingAddress", findings.floating_address);
   a.opt("StandaloneSites", findings.standalone_sites);
+  a.opt("WithoutHealthCheck", findings.without_health_check);
 }
 
 }  // namespace panal

@@ -1,5 +1,7 @@
 #include "swarm/verdict/reported_facts.h"
 
+#include <algorithm>
+
 #include "swarm/verdict/fact_limits.h"
 
 namespace panal {
@@ -56,6 +58,11 @@ const PortFacts* ReportedFacts::of_task(const ClusterTask& task) const {
   if (!facts) return nullptr;
   const auto it = facts->tasks.find(task.meta.id);
   return it == facts->tasks.end() ? nullptr : &it->second;
+}
+
+bool ReportedFacts::is_paused(const ClusterTask& task) const {
+  const NodeFacts* facts = of(task.node_id);
+  return facts && std::ranges::binary_search(facts->paused_tasks, task.meta.id);
 }
 
 const std::set<std::string>& ReportedFacts::nodes_with_volume(const std::string& name) const {

@@ -25,6 +25,7 @@ class ReportedFacts {
   bool is_current(const std::string& node_id) const;
   // Returns null if the task's listeners are unknown or not observed. Only the task's own node is believed.
   const PortFacts* of_task(const ClusterTask& task) const;
+  bool is_paused(const ClusterTask& task) const;
   // Returns the IDs of the nodes on which a `local` volume of this name has data.
   const std::set<std::string>& nodes_with_volume(const std::string& name) const;
   // Changes when a node becomes known or unknown, and when a result of nodes_with_volume() changes.

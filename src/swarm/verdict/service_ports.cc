@@ -108,9 +108,38 @@ static int port_fault_rank(const std::optional<PortFault>& fault) {
   return fault->is_suspect ? 2 : 1;
 }
 
+// Leaves out the tasks that an active update is about to replace.
+static ServicePorts count_paused_tasks(const Store& store, const ReportedFacts& facts,
+                                       const Service& service) {
+  ServicePorts ports;
+  for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
+    const ClusterTask& task = *store.task(id);
+    if (!facts.is_paused(task) || !should_run(task) || task.status.state != TaskState::kRunning) continue;
+    const Node* node = store.node(task.node_id);
+    if (!node || !is_node_serving(*node) ||
+        (is_rollout_active(service) && task.spec_version != service.spec_version))
+      continue;
+    ++ports.paused_tasks;
+    ports.paused_task_id = id;
+  }
+  return ports;
+}
+
+bool has_unchecked_routes(const Store& store, const ReportedFacts& facts, const Service& service) {
+  if (routing_labels(service.spec.labels, store.cluster.ingress).empty() ||
+      !has_checked_ports(store, service))
+    return false;
+  const auto is_unchecked = [&](const std::string& id) {
+    const PortFacts* listeners = facts.of_task(*store.task(id));
+    return listeners && listeners->has_no_health_check;
+  };
+  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), is_unchecked) &&
+         !forwarding_routes(store, service).empty();
+}
+
 ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, const Service& service,
                                  WallTime now) {
-  ServicePorts ports;
+  ServicePorts ports = count_paused_tasks(store, facts.reported, service);
   if (!has_checked_ports(store, service)) return ports;
   const std::vector<HttpRoute> routes = forwarding_routes(store, service);
   PortUse use{.published = published_tcp_targets(service.spec)};
@@ -123,6 +152,7 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
     ++running;
     // An update may change the ports together with the image.
     if (task.spec_version != service.spec_version && has_unfinished_update(service)) continue;
+    if (facts.reported.is_paused(task)) continue;
     const PortFacts* listeners = facts.reported.of_task(task);
     if (!listeners) {
       ports.unreported_tasks += are_listeners_expected(store, facts.reported, task, now);

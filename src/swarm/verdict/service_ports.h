@@ -1,5 +1,5 @@
-// Compares the ports of a service with the listeners that the nodes report for its tasks. Only the leader has
-// those reports. This code does no I/O.
+// Compares the ports of a service with the listeners and the pauses that the nodes report for its tasks. Only
+// the leader has those reports. This code does no I/O.
 #pragma once
 #include "store/store.h"
 #include "swarm/verdict/port_fault.h"
@@ -43,13 +43,19 @@ struct ServicePorts {
   std::string task_id;
   std::vector<std::string> routes;
   bool is_total = false;  // No task has all of its ports open.
+  // The tasks that a person has paused, and one of them. They count as neither closed nor unreported.
+  uint64_t paused_tasks = 0;
+  std::string paused_task_id;
 
-  bool empty() const { return closed_tasks == 0 && unreported_tasks == 0; }
+  bool empty() const { return closed_tasks == 0 && unreported_tasks == 0 && paused_tasks == 0; }
   bool is_failing() const { return fault && fault->is_overdue; }
 };
 
 // Returns false for a job, for a service without TCP ports or routes, and with the label that says no.
 bool has_checked_ports(const Store& store, const Service& service);
+
+// Returns true if routes lead to a task that has no health check.
+bool has_unchecked_routes(const Store& store, const ReportedFacts& facts, const Service& service);
 
 // Takes time in proportion to the service's tasks.
 ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, const Service& service,
@@ -63,6 +69,8 @@ void fields(A& a, ServicePorts& ports) {
   a.opt("Task", ports.task_id);
   a.opt("Routes", ports.routes);
   a.opt("Total", ports.is_total);
+  a.opt("Paused", ports.paused_tasks);
+  a.opt("PausedTask", ports.paused_task_id);
 }
 
 }  // namespace panal

@@ -65,7 +65,8 @@ class ServiceJudge {
       verdict_.is_serving |= is_serving;
       workload.working += is_serving && is_running_healthy(*slot.running);
     }
-    workload.working -= std::min(workload.working, ports_.closed_tasks + ports_.unreported_tasks);
+    workload.working -=
+        std::min(workload.working, ports_.closed_tasks + ports_.unreported_tasks + ports_.paused_tasks);
     workload.desired =
         service_.spec.mode == ServiceMode::kReplicated ? desired_replicas(service_) : verdict_.slots.size();
 
@@ -145,6 +146,8 @@ class ServiceJudge {
     const bool has_port_fault = ports_.fault && verdict_.running > 0;
     if (verdict_.fault.reason == SlotFault::Reason::kFailing)
       set_slot_fault(verdict_.fault);
+    else if (const ClusterTask* paused = find_paused_task(store_, ports_))
+      set(WorkloadState::kFailing, WorkloadReason::kPaused, describe_paused_tasks(store_, ports_), paused);
     else if (has_port_fault && ports_.is_failing())
       set_port_fault(WorkloadState::kFailing);
     else if (const SlotFault failed = update.is_paused ? find_failed_replacement() : SlotFault{})
@@ -209,6 +212,19 @@ class ServiceJudge {
 ServiceVerdict judge_service(const Store& store, const Service& service, const ServicePorts& ports,
                              WallTime now) {
   return ServiceJudge(store, service, ports, now).judge();
+}
+
+const ClusterTask* find_paused_task(const Store& store, const ServicePorts& ports) {
+  // The leader's report may be older than the task's end.
+  const ClusterTask* task = store.task(ports.paused_task_id);
+  return task && should_run(*task) && store.node(task->node_id) ? task : nullptr;
+}
+
+std::string describe_paused_tasks(const Store& store, const ServicePorts& ports) {
+  const std::string node = display_name(*store.node(find_paused_task(store, ports)->node_id));
+  return ports.paused_tasks == 1
+             ? "a task is paused on " + node
+             : fmt::format("{} tasks are paused, one of them on {}", ports.paused_tasks, node);
 }
 
 const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts& reported,

@@ -30,6 +30,11 @@ struct ServiceVerdict {
 ServiceVerdict judge_service(const Store& store, const Service& service, const ServicePorts& ports,
                              WallTime now);
 
+// Returns null if no task is paused.
+const ClusterTask* find_paused_task(const Store& store, const ServicePorts& ports);
+// find_paused_task() must have a result.
+std::string describe_paused_tasks(const Store& store, const ServicePorts& ports);
+
 // Returns a running task that may have ended unnoticed, or null: its node is not down yet, but has not
 // reported in an open session, as after a change of the leader.
 const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts& reported,

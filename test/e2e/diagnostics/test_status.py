@@ -37,7 +37,7 @@ class StatusTest(SwarmCase):
         result = self.panal(2, "status")
         self.assertCode(result, 1)
         self.assertRegex(result.out, r"^Found \d+ problems?\.\n")
-        self.assertRegex(result.out, r"(?m)^looping +on node1 +failing ")
+        self.assertRegex(result.out, r"(?m)^looping +on node1 +failing\s+it keeps restarting; its last run exited with code 1$")
         self.assertRegex(self.panal(2, "top").check().out, r"(?m)^looping +- +- +node1 +alpine\S* +failing")
 
     def test_a_daemon_that_does_not_run_is_a_problem(self):

@@ -30,7 +30,8 @@ class VerdictTest(ProblemCase):
         for name, *options in (("wrong", "-p", "8080:80"), ("unused", "-p", "8081:3000", "-p", "8082:443"),
                                ("ignored", "-p", "8083:80", "--label", "panal.check-ports=no")):
             self.create(name, "--constraint", "node.hostname==node1", "--stop-signal", "KILL", *options, image="alpine", command=server)
-        self.docker("run", "-d", "--name", "local", "-p", "8084:80", "alpine", "httpd", "-f", "-p", "127.0.0.1:80").check()
+        self.docker("run", "-d", "--name", "local", "-p", "8084:80", "--label", "panal.ingress=local.test port=80 tls=off",
+                    "alpine", "httpd", "-f", "-p", "127.0.0.1:80").check()
         self.docker("run", "-d", "--name", "unchecked", "-p", "8085:80", "--label", "panal.check-ports=no", "alpine", *server).check()
         for name, udp_port in (("udp-only", "80/udp"), ("beside-udp", "53/udp")):
             self.docker("run", "-d", "--name", name, "-p", "80", "-p", udp_port, "alpine", *server).check()
@@ -51,8 +52,8 @@ class VerdictTest(ProblemCase):
         self.assertEqual([self.verdict(name) for name in ("wrong", "unused", "ignored")], [("failing", "port-closed"), ("working", ""), ("working", "")])
         self.assertEqual(Scrape(self.cluster.host(2)).by("panal_workloads", "type", state="failing"), {"service": 1, "job": 0, "container": 3})
 
-        until(lambda: self.sites(2) == {"exited.test": "failing"}, "the other manager knows the failing site")
-        self.assertEqual(self.sites(1), {"exited.test": "failing", "halted.test": "stopped"})
+        until(lambda: self.sites(2) == {"exited.test": "failing", "local.test": "failing"}, "the other manager knows the failing sites")
+        self.assertEqual(self.sites(1), {"exited.test": "failing", "halted.test": "stopped", "local.test": "failing"})
 
         wrong = problems["service-port-closed", "wrong"]
         self.assertIn("nothing listens on port 80; the task listens on 3000", wrong["Message"])
