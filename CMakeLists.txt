@@ -13,6 +13,7 @@ project(panal VERSION ${panal_version} LANGUAGES C CXX)
 set(PANAL_SANITIZE "" CACHE STRING "address (AddressSanitizer and UndefinedBehaviorSanitizer) or thread (ThreadSanitizer)")
 option(PANAL_COVERAGE "Count the executed lines, for test/coverage" OFF)
 option(PANAL_FUZZ "Add the coverage counters that guide the fuzzers in test/fuzz" OFF)
+option(PANAL_FUZZ_COMPARISONS "Also let the fuzzers see the operands of comparisons, which helps in long runs" ON)
 option(PANAL_BATCHES "Use unity builds, which halve the time of a full build but slow down incremental builds" OFF)
 option(PANAL_WERROR "Treat compiler warnings as errors" OFF)
 

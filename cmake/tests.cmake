@@ -25,6 +25,7 @@ file(STRINGS ${CMAKE_SOURCE_DIR}/test/sim/sources.txt sim_sources REGEX "\\.cc$"
 list(TRANSFORM sim_sources PREPEND ${CMAKE_SOURCE_DIR}/)
 add_executable(sim ${sim_sources})
 panal_precompile(sim)
+target_compile_options(sim PRIVATE ${no_unwinding})
 panal_batches(sim "${sim_sources}")
 target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
 target_link_libraries(sim PRIVATE panal_sim_host panal_unit_tested panal_sys)

@@ -24,6 +24,7 @@ CLIENTS = download("clients", "test/clients; test/e2e/recovery/fetch; bench/peer
 FIREWALLS = download("firewalls", "test/firewalls")
 ROOTS = download("roots", "test/roots busybox debian-13 desktop docker package")
 RELEASE_ROOTS = download("release-roots", "test/roots debian-11 debian-unstable openrc")
+PROGRAMS = download("programs", "test/roots programs")
 TRAEFIK = download("traefik", "test/traefik/fetch 3")
 
 
@@ -48,9 +49,10 @@ class Builds:
         command = f"werror=ON compile build '{' '.join(targets)}' {option}"
         return Job("build", targets[0], command, kind=Kind.STEP, lock="build")
 
-    @staticmethod
-    def sanitized(target: str) -> Job:
-        command = f"werror=ON compile build-asan {target} -DPANAL_SANITIZE=address -DPANAL_FUZZ=ON"
+    def sanitized(self, target: str) -> Job:
+        # Tracing comparisons slows down the build and every sanitized test, and pays off only if a fuzzer runs for more than seconds.
+        comparisons = "ON" if self.level is Level.RELEASE else "OFF"
+        command = f"werror=ON compile build-asan {target} -DPANAL_SANITIZE=address -DPANAL_FUZZ=ON -DPANAL_FUZZ_COMPARISONS={comparisons}"
         return Job("build", f"sanitized-{target}", command, kind=Kind.STEP, lock="build")
 
     def sanitized_programs(self) -> Job:
