@@ -22,6 +22,19 @@ inline constexpr const char* kIndexRepository = "index";
 // panal-unpack reports a missing repository in a directory with restic's own words.
 inline constexpr const char* kNoRepositoryMessage = "unable to open config file: no such file or directory";
 
+// The two files that `restic init` writes.
+struct NewRepository {
+  std::string key_id, key;
+  std::string config;  // in Base64
+};
+
+template <class A>
+void fields(A& a, NewRepository& files) {
+  a("key_id", files.key_id);
+  a("key", files.key);
+  a("config", files.config);
+}
+
 // One run of restic. It sees only what the job names, and shares nothing but the network with the host.
 struct ResticJob {
   std::vector<std::string> args;
@@ -34,7 +47,9 @@ struct ResticJob {
   // Set if the target is a directory. restic sees only the subdirectory `repository`.
   std::string target_dir, repository;
   bool creates_repository = false;
-  std::string ssh_config;              // Set if restic needs ssh.
+  NewRepository
+      new_repository;      // If set, an empty repository directory gets these files, and restic does not run.
+  std::string ssh_config;  // Set if restic needs ssh.
   bool refuses_linked_source = false;  // The job fails if `source_dir` leads through a symbolic link.
   bool sends_errors_to_output = false;
 };
@@ -51,6 +66,7 @@ void fields(A& a, ResticJob& job) {
   a("target_dir", job.target_dir);
   a("repository", job.repository);
   a("creates_repository", job.creates_repository);
+  a("new_repository", job.new_repository);
   a("ssh_config", job.ssh_config);
   a("refuses_linked_source", job.refuses_linked_source);
   a("sends_errors_to_output", job.sends_errors_to_output);

@@ -10,6 +10,7 @@
 #include "base/fd.h"
 #include "base/in_root.h"
 #include "base/json.h"
+#include "base/text.h"
 #include "io/backup_host.h"
 #include "io/restic_extensions.h"
 #include "unpack/attribute_broker.h"
@@ -51,6 +52,42 @@ Result<std::string> find_repository_dir(const ResticJob& job) {
     if (auto created = make_dirs(dir); !created) return fail(wrap("create repository", created.error()));
   if (!exists(dir)) return fail(Code::kNotFound, kNoRepositoryMessage);
   return dir;
+}
+
+// Another user of the share may have put links there.
+bool create_durable_file(int dir, const std::string& path, const std::string& content) {
+  const size_t slash = path.rfind('/');
+  const Fd parent = open_resolved(dir, slash == path.npos ? "." : path.substr(0, slash),
+                                  O_RDONLY | O_DIRECTORY | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
+  const std::string name = path.substr(slash + 1);
+  const Fd file(::openat(parent.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file) return false;
+  if (!write_all(file.get(), content) || ::fsync(file.get()) != 0) {
+    (void)::unlinkat(parent.get(), name.c_str(), 0);  // restic reports a file that stays.
+    return false;
+  }
+  (void)::fsync(parent.get());  // Some network file systems cannot sync a directory.
+  return true;
+}
+
+// If this returns false, `restic init` tries, and reports the cause in its own words.
+Result<bool> write_new_repository(const ResticJob& job) {
+  TRY(const std::string path, find_repository_dir(job));
+  const Fd dir(::open(path.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  const auto entries = list_dir(path);
+  if (!dir || !entries || !entries->empty()) return false;
+  // Of two machines that do this at once, only one creates the first directory.
+  for (const char* name : {"keys", "data", "index", "locks", "snapshots"})
+    if (::mkdirat(dir.get(), name, 0700) != 0) return false;
+
+  // The repository exists once its configuration does.
+  const NewRepository& files = job.new_repository;
+  if (!create_durable_file(dir.get(), "keys/" + files.key_id, files.key)) return false;
+  if (create_durable_file(dir.get(), "config", base64_decode(files.config).value_or(""))) return true;
+  // restic refuses to create a repository that has a key.
+  const Fd keys = open_resolved(dir.get(), "keys", O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
+  (void)::unlinkat(keys.get(), files.key_id.c_str(), 0);
+  return false;
 }
 
 std::string repository_of_job(const ResticJob& job) {
@@ -178,6 +215,10 @@ Result<> run_restic(const std::string& job_size, const std::string& restic, cons
   if (is_about_reserve && !job.target_dir.empty())
     return command == kCreateReserveCommand ? create_directory_reserve(job.target_dir)
                                             : remove_directory_reserve(job.target_dir);
+  if (!job.new_repository.config.empty()) {
+    TRY(const bool is_written, write_new_repository(job));
+    if (is_written) return {};
+  }
   TRY(const bool has_succeeded, is_about_reserve ? change_sftp_reserve(std::move(job), ssh)
                                                  : run_in_sandbox(std::move(job), restic, ssh));
   if (!has_succeeded) std::_Exit(1);

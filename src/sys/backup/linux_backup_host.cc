@@ -9,6 +9,7 @@
 #include "base/host_tools.h"
 #include "base/json.h"
 #include "sys/backup/change_detection.h"
+#include "sys/backup/restic_repository.h"
 #include "sys/backup/tree_search.h"
 #include "sys/process/find_program.h"
 
@@ -33,6 +34,12 @@ Task<Result<>> LinuxBackupHost::run_restic(ResticJob job, Source input, Sink out
   std::string ssh;
   if (!job.ssh_config.empty()) {
     CO_TRY(ssh, find_package_program("ssh", "openssh-client"));
+  }
+
+  if (job.creates_repository && !job.target_dir.empty()) {
+    // Without these files, restic creates the repository.
+    if (auto files = make_restic_repository(job.env["RESTIC_PASSWORD"]))
+      job.new_repository = std::move(*files);
   }
 
   // The job has secrets, so it precedes restic's input instead of being an argument.
