@@ -1,10 +1,12 @@
 """Failures of machines, disks and networks. Most steps leave the repair to the doctor's fixes."""
 
+import contextlib
 import time
 from random import Random
 
 from checks import Trial, Violation
 from data import photo_content
+from hanging_share import HangingShare
 from household import VOLUMES, Chore
 from lab import LabError
 from machines import LAPTOP, MANAGER, SERVERS
@@ -141,6 +143,29 @@ def lose_backup_target(trial: Trial, _: Random) -> None:
     trial.household.back_up_off_site()
 
 
+def hang_share(trial: Trial, random: Random) -> None:
+    """The NAS of a photo gallery is switched off, and the operator tries to run a container on it. Everything else keeps working."""
+    household, node = trial.household, random.choice([MANAGER, *SERVERS])
+    print(f"    node{node}", flush=True)
+    host = trial.machines.host(node)
+    host.load("alpine")
+    mounted = contextlib.ExitStack()
+    share = mounted.enter_context(HangingShare(host))
+    household.run(f"panal run -d --name gallery --init --network none -v {share.path}:/photos:ro alpine sleep 86400", node)
+
+    def repair() -> None:
+        share.resume()
+        household.run("panal rm -f gallery", node)
+        mounted.close()
+    share.hang()
+    update = host.stream("run", "--rm", "--network", "none", "-v", share.path + ":/photos", "alpine", "true")
+    trial.wait_until_working()
+    trial.data.write()
+    household.back_up_off_site()
+    update.read_until(f"the share at {share.path} does not respond", "err")
+    household.chores.append(Chore(f"the share of node{node} hangs", repair))
+
+
 def lose_everything(trial: Trial, _: Random) -> None:
     """A fire takes all machines. The operator has only the recovery key and the SSH key, and the new servers get other addresses."""
     household, machines = trial.household, trial.machines
@@ -165,4 +190,4 @@ def lose_everything(trial: Trial, _: Random) -> None:
 
 
 STEPS = (power_cut, blackout, failover, restore_old_disk, damage_primary, damage_replica, fill_disk, reinstall, new_lease, move_laptop, stay_offline,
-         lose_backup_target, lose_everything)
+         lose_backup_target, hang_share, lose_everything)
