@@ -47,6 +47,10 @@ class KernelNetwork {
   virtual Task<Result<>> setup() = 0;
   // With an owner, it also creates the user namespace at user_namespace_of(path).
   virtual Task<Result<>> create_namespace(std::string path, std::optional<NamespaceOwner> owner) = 0;
+  // Removes every veth, macvlan and ipvlan interface of a namespace, whatever its name. A namespace that does
+  // not exist has none.
+  virtual Task<Result<>> detach_all(std::string ns_path) = 0;
+  // The namespace and its interfaces remain for as long as a process or a socket uses it.
   virtual Task<Result<>> remove_namespace(std::string path) = 0;
   virtual Task<Result<>> ensure_bridge(BridgePlan plan) = 0;
   virtual Task<Result<>> remove_bridge(std::string name) = 0;
@@ -63,6 +67,7 @@ class KernelNetwork {
   virtual Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) = 0;
   virtual Task<Result<>> ensure_dummy(std::string name) = 0;
   virtual Task<Result<>> attach(AttachPlan plan) = 0;
+  // Removes an interface. An empty `ns_path` means the host's namespace.
   virtual Task<Result<>> detach(std::string ns_path, std::string name) = 0;
   // Returns the names of the macvlan and ipvlan interfaces in a namespace.
   virtual Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) = 0;
@@ -81,7 +86,6 @@ class KernelNetwork {
   virtual bool interface_exists(const std::string& name) = 0;
   // Returns the names of the host's interfaces that start with `prefix`.
   virtual Result<std::vector<std::string>> list_interfaces(const std::string& prefix) = 0;
-  virtual Task<Result<>> remove_interface(std::string name) = 0;
   // Returns the subnets that the host has routes to, such as "192.168.1.0/24". New networks avoid them.
   virtual Result<std::vector<std::string>> host_routes() = 0;
   virtual bool has_ipv6() = 0;

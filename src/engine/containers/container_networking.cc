@@ -141,10 +141,9 @@ Task<void> ContainerNetworking::tear_down(Container& draft) {
   networks.endpoints().disconnect_builtin(draft);
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
-  int index = 0;
-  for (auto& [name, endpoint] : draft.networks)  // removing the namespace removes any interface that remains
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index++,
-                                                   /*namespace_removed=*/true);
+  if (auto disconnected = co_await networks.endpoints().disconnect_all(draft); !disconnected)
+    log::warn("failed to remove the container's interfaces",
+              {{"container", draft.id}, {"error", disconnected.error().message}});
   // The start added the egress bridge for a default route, and the next start adds it again if needed. The
   // entry stays if it was requested at the creation: by the agent for a task, or with --network.
   if (!draft.managed_by_swarm && draft.host.network_mode != kEgressBridge)
@@ -247,8 +246,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   } else {
     // The client gets the original error, which a failure of the rollback would only hide.
     draft.networks.erase(name);
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, endpoint.index,
-                                                   /*namespace_removed=*/false);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint);
     (void)co_await reconcile(live, draft, Records::Write::kImmediate);
     store_best_effort(live, draft);
   }
@@ -284,8 +282,7 @@ Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string nam
   Container draft = live->record;
   Endpoint endpoint = std::move(draft.networks.extract(name).mapped());
   // The address is released even if the interface cannot be removed, which then ends with the namespace.
-  (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint, endpoint.index,
-                                                       /*namespace_removed=*/false);
+  (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint);
   if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
     log::warn("failed to update the container's network configuration after a disconnect",
               {{"container", draft.id}, {"error", reconciled.error().message}});

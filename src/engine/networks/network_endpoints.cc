@@ -247,21 +247,28 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
 }
 
 Task<Result<>> NetworkEndpoints::disconnect(const Container& container, const std::string& network_name,
-                                            Endpoint& endpoint, int index, bool namespace_removed) {
-  const Network* found = deps_.registry.network_of(network_name, endpoint);
-  const std::string id = found ? found->id : endpoint.network_id;
-  // The kernel destroys a namespace asynchronously. A macvlan or ipvlan interface is therefore removed
-  // explicitly, or a restarted container would find its address in use.
-  const bool needs_detach =
-      !namespace_removed || (found && uses_parent_interface(found->driver) && endpoint.index >= 0);
-  // With `namespace_removed`, the endpoint's own number selects the interface, and `index` is ignored.
-  const std::string interface =
-      interface_name(found ? *found : Network{}, endpoint, namespace_removed ? endpoint.index : index);
+                                            Endpoint& endpoint) {
+  const Network* network = deps_.registry.network_of(network_name, endpoint);
+  const std::string interface = interface_name(network ? *network : Network{}, endpoint, endpoint.index);
+  const Result<> detached = co_await deps_.kernel.detach(deps_.paths.container(container.id), interface);
+  release(container, network_name, endpoint);
+  co_return detached;
+}
 
+// The namespace outlives the container if another one has joined it, so its removal is not enough.
+Task<Result<>> NetworkEndpoints::disconnect_all(Container& container) {
+  const Result<> detached = co_await deps_.kernel.detach_all(deps_.paths.container(container.id));
+  for (auto& [name, endpoint] : container.networks) release(container, name, endpoint);
+  co_return detached;
+}
+
+// Frees the addresses of an endpoint whose interface is gone.
+void NetworkEndpoints::release(const Container& container, const std::string& network_name,
+                               Endpoint& endpoint) {
+  const Network* network = deps_.registry.network_of(network_name, endpoint);
+  const std::string id = network ? network->id : endpoint.network_id;
   const bool was_member = deps_.registry.remove_member(id, container.id);
   if (deps_.registry.networks_of(container.id).empty()) deps_.resolver.forget(container.id);
-  Result<> result;
-  if (needs_detach) result = co_await deps_.kernel.detach(deps_.paths.container(container.id), interface);
 
   if (!endpoint.ip_address.empty()) endpoint.previous_address = endpoint.ip_address;
   if (!endpoint.ip6_address.empty()) endpoint.previous_address6 = endpoint.ip6_address;
@@ -273,7 +280,6 @@ Task<Result<>> NetworkEndpoints::disconnect(const Container& container, const st
   if (const Network* current = deps_.registry.network_of(network_name, endpoint); current && was_member)
     deps_.events.publish("network", "disconnect", id,
                          {{"container", container.id}, {"name", network_name}, {"type", current->driver}});
-  co_return result;
 }
 
 Task<Result<>> NetworkEndpoints::update_default_routes(const Container& container) {
@@ -387,7 +393,7 @@ Task<void> NetworkEndpoints::remove_stale_veths(const std::set<std::string>& ids
   for (const auto& name : *host_interfaces)
     if (name.size() > kHostInterfacePrefixLength &&
         prefixes.contains(name.substr(0, kHostInterfacePrefixLength)) && !known.contains(name))
-      (void)co_await deps_.kernel.remove_interface(name);  // The next startup tries again.
+      (void)co_await deps_.kernel.detach(/*ns_path=*/"", name);  // The next startup tries again.
 }
 
 // Removes only interfaces with the engine's names, because a container may have created some of its own.

@@ -33,10 +33,10 @@ class NetworkEndpoints {
   // For a standalone container on a swarm network, it first requests an attachment from the leader.
   Task<Result<>> connect(const Container& container, const std::string& network_name, Endpoint& endpoint,
                          DefaultRoutes routes);
-  // Releases the addresses even if it fails to remove the interface. `namespace_removed` means that the
-  // caller is about to remove the namespace, and the kernel its interfaces.
-  Task<Result<>> disconnect(const Container& container, const std::string& network_name, Endpoint& endpoint,
-                            int index, bool namespace_removed);
+  // Removes the interface, and only then releases its addresses. It releases them even if the removal fails.
+  Task<Result<>> disconnect(const Container& container, const std::string& network_name, Endpoint& endpoint);
+  // The same for all networks of a container that has exited. That includes interfaces that its record lacks.
+  Task<Result<>> disconnect_all(Container& container);
   // Points the container's default routes at the first network that has a gateway.
   Task<Result<>> update_default_routes(const Container& container);
   // Waits until a container can reach the services on its overlay networks.
@@ -65,6 +65,7 @@ class NetworkEndpoints {
   Task<Result<>> attach_to_swarm(const Container& container, const std::string& network_name,
                                  Endpoint& endpoint, std::string& address);
   void detach_from_swarm(Endpoint& endpoint);
+  void release(const Container& container, const std::string& network_name, Endpoint& endpoint);
   // Without an `index`, it chooses one.
   Task<Result<>> attach_endpoint(const Container& container, const std::string& network_name,
                                  Endpoint& endpoint, std::optional<int> index, DefaultRoutes routes,

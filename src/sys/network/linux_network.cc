@@ -9,6 +9,7 @@
 #include "sys/network/address_announcer.h"
 #include "sys/network/dns_forwarder.h"
 #include "sys/network/host_addresses.h"
+#include "sys/network/interface_removal.h"
 #include "sys/network/interfaces.h"
 #include "sys/network/mesh_task_link.h"
 #include "sys/network/ruleset_watch.h"
@@ -81,6 +82,10 @@ Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
 
 Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {
   return blocking(loop_, [=] { return delete_interface(ns_path, name); });
+}
+
+Task<Result<>> LinuxNetwork::detach_all(std::string ns_path) {
+  return remove_attached_interfaces(loop_, scope_, std::move(ns_path));
 }
 
 Task<Result<>> LinuxNetwork::set_gateways(std::string ns_path, std::string name,

@@ -27,12 +27,12 @@ class LinuxNetwork final : public KernelNetwork {
   Task<Result<>> remove_namespace(std::string path) override;
   Task<Result<>> attach(AttachPlan plan) override;
   Task<Result<>> detach(std::string ns_path, std::string name) override;
+  Task<Result<>> detach_all(std::string ns_path) override;
   Task<Result<>> set_gateways(std::string ns_path, std::string name,
                               std::vector<std::string> gateways) override;
   Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) override;
   Task<Result<>> ensure_dummy(std::string name) override;
   Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) override;
-  Task<Result<>> remove_interface(std::string name) override { return detach("", std::move(name)); }
 
   // ---- The host
   bool interface_exists(const std::string& name) override;

@@ -234,6 +234,37 @@ void exec_during_blocked_start(Script& script) {
   box->memory.activity = lifecycle::Activity::kNone;
 }
 
+// Returns the owner of the namespace.
+LivePtr run_in_shared_namespace(Script& script, const std::string& owner) {
+  script.run(owner);
+  HostConfig host;
+  host.network_mode = "container:" + owner;
+  script.run(owner + "-app", std::move(host));
+  return script.find(owner);
+}
+
+// The next container gets the address, wherever the daemon crashes during the stop.
+void stop_of_namespace_owner(Script& script) {
+  for (uint64_t call = 1; call <= 12; ++call) {
+    LivePtr owner = run_in_shared_namespace(script, fmt::format("vpn{}", call));
+    if (!owner) return;
+    script.daemon().io.crash_at = script.daemon().io.calls + call;
+    script.send_allowing_failure(script.containers().lifecycle().stop(std::move(owner), 1, ""));
+    script.daemon().io.crash_at = 0;
+    script.run(fmt::format("next{}", call));
+  }
+}
+
+void exit_of_namespace_owner_without_daemon(Script& script) {
+  if (!run_in_shared_namespace(script, "vpn")) return;
+  const int pid = script.find("vpn")->record.state.pid;
+  script.kill_daemon();
+  script.machine.exit_now(pid, 0);
+  script.start_daemon();
+  script.run_until_idle();
+  script.run("next");
+}
+
 struct FixedCase {
   const char* name;
   void (*run)(Script&);
@@ -250,6 +281,8 @@ constexpr FixedCase kFixedCases[] = {
     {"signal right after a start", signal_right_after_start},
     {"exec right after a reboot", exec_right_after_reboot},
     {"exec during a blocked start", exec_during_blocked_start},
+    {"stop of a namespace's owner", stop_of_namespace_owner},
+    {"exit of a namespace's owner without a daemon", exit_of_namespace_owner_without_daemon},
 };
 
 }  // namespace

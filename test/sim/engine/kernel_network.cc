@@ -1,5 +1,7 @@
 #include "sim/engine/kernel_network.h"
 
+#include "engine/networks/options.h"
+
 namespace panal::engine_sim {
 
 Task<Result<>> SimKernelNetwork::create_namespace(std::string path, std::optional<NamespaceOwner>) {
@@ -11,7 +13,12 @@ Task<Result<>> SimKernelNetwork::create_namespace(std::string path, std::optiona
 Task<Result<>> SimKernelNetwork::remove_namespace(std::string path) {
   CO_TRYV(io_.call("remove namespace", path));
   machine_.namespaces.erase(path);
-  std::erase_if(machine_.interfaces, [&](const auto& entry) { return entry.second.ns_path == path; });
+  // The interfaces stay if a process that has joined the namespace keeps it alive.
+  const auto is_inside = [&](const auto& entry) {
+    return path.ends_with(NamespacePaths{}.container(entry.second.network_owner));
+  };
+  if (std::ranges::none_of(machine_.processes, is_inside))
+    std::erase_if(machine_.interfaces, [&](const auto& entry) { return entry.second.ns_path == path; });
   co_return Result<>{};
 }
 
@@ -38,14 +45,18 @@ Task<Result<>> SimKernelNetwork::attach(AttachPlan plan) {
 }
 
 Task<Result<>> SimKernelNetwork::detach(std::string ns_path, std::string name) {
-  for (const auto& [host_interface, plan] : machine_.interfaces)
-    if (plan.ns_path == ns_path && plan.name == name) co_return co_await remove_interface(host_interface);
+  CO_TRYV(io_.call("remove interface", name));
+  std::erase_if(machine_.interfaces, [&](const auto& entry) {
+    const auto& [host_interface, plan] = entry;
+    return ns_path.empty() ? host_interface == name : plan.ns_path == ns_path && plan.name == name;
+  });
   co_return Result<>{};
 }
 
-Task<Result<>> SimKernelNetwork::remove_interface(std::string name) {
-  CO_TRYV(io_.call("remove interface", name));
-  machine_.interfaces.erase(name);
+Task<Result<>> SimKernelNetwork::detach_all(std::string ns_path) {
+  if (!machine_.namespaces.contains(ns_path)) co_return Result<>{};
+  CO_TRYV(co_await io_.slow_call("remove interfaces", ns_path));
+  std::erase_if(machine_.interfaces, [&](const auto& entry) { return entry.second.ns_path == ns_path; });
   co_return Result<>{};
 }
 

@@ -17,7 +17,7 @@ class SimKernelNetwork final : public KernelNetwork {
   Result<Names> bridge_addresses(const std::string& name) override;
   Task<Result<>> attach(AttachPlan plan) override;
   Task<Result<>> detach(std::string ns_path, std::string name) override;
-  Task<Result<>> remove_interface(std::string name) override;
+  Task<Result<>> detach_all(std::string ns_path) override;
   bool interface_exists(const std::string& name) override;
   Result<Names> list_interfaces(const std::string& prefix) override;
   Task<Result<>> publish(std::vector<PublishedPort> ports) override;

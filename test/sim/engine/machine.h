@@ -26,6 +26,7 @@ struct Faults {
 
 struct Process {
   std::string container;
+  std::string network_owner;  // the container whose network namespace it runs in
   bool ignores_sigterm = false;
   bool started = false;  // otherwise it is an init process that waits for the start
   bool frozen = false;

@@ -32,6 +32,13 @@ class SimExec final : public RunningExec {
   int exit_code_;
 };
 
+// Returns the container that has created the network namespace in which container `id` runs.
+std::string network_owner_of(const Machine& machine, const std::string& id, const std::string& config_json) {
+  for (const auto& [pid, process] : machine.processes)
+    if (config_json.contains("/proc/" + std::to_string(pid) + "/ns/net")) return process.network_owner;
+  return id;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Conmon>> SimRuntime::start_conmon(ConmonOptions options) {
@@ -47,7 +54,9 @@ Task<Result<int>> SimRuntime::create(std::unique_ptr<Conmon> conmon, RuntimeCrea
     machine_.violate("container " + id + " is created without its root file system");
   if (options.program == "missing") co_return fail(Code::kInvalid, kCommandNotFound, "no such file");
   machine_.runtime_states.insert(id);
-  co_return machine_.spawn({.container = id, .ignores_sigterm = options.program == "stubborn"});
+  co_return machine_.spawn({.container = id,
+                            .network_owner = network_owner_of(machine_, id, options.config_json),
+                            .ignores_sigterm = options.program == "stubborn"});
 }
 
 Task<Result<>> SimRuntime::start(std::string id) {
