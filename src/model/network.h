@@ -21,6 +21,7 @@ struct Network {
   WallTime created;
   bool internal = false, attachable = false, ingress = false, enable_ipv4 = true, enable_ipv6 = false;
   std::vector<IpamPool> pools;
+  std::vector<IpamPool> unused_pools;  // those of a disabled IP version, as they were requested
   std::map<std::string, std::string> options, labels, ipam_options;
   std::string bridge;                // the bridge, or the parent interface of a macvlan or ipvlan network
   bool interface_preexists = false;  // The interface existed before the network, and is not removed with it.

@@ -25,6 +25,7 @@ void fields(A& a, Network& n) {
   a("EnableIPv4", n.enable_ipv4);
   a("EnableIPv6", n.enable_ipv6);
   a("Pools", n.pools);
+  a.opt("UnusedPools", n.unused_pools);
   a("Options", n.options);
   a("Labels", n.labels);
   a.opt("IpamOptions", n.ipam_options);

@@ -74,7 +74,6 @@ class WithoutIpv4Test(Ipv6Case):
 
     def test_refused(self):
         self.assertFails(self.docker("network", "create", "--ipv4=false", "none6"), "IPv4 or IPv6 must be enabled")
-        self.assertFails(self.docker("network", "create", "--ipv4=false", "--ipv6", "--subnet", "10.1.0.0/24", "odd"), "is an IPv4 subnet, but that IP version is not enabled")
         self.assertFails(self.docker("run", "--rm", "--network", "only", "--ip", "10.1.0.5", "alpine"), "no configured subnet contains IP address 10.1.0.5", code=125)
 
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "image/index.h"
 #include "model/container_json.h"
+#include "network/ignored_options.h"
 #include "node/swarm_node.h"
 #include "swarm/http_ingress/panal_labels.h"
 
@@ -76,6 +77,18 @@ static std::vector<std::string> discard_unused_limits(Json& body, int minor) {
     *value = nullptr;
   }
   return warnings;
+}
+
+static void warn_about_network_settings(const HostConfig& host,
+                                        const std::map<std::string, Endpoint>& endpoints,
+                                        std::vector<std::string>& warnings) {
+  if (host.network_mode == "host" && !host.port_bindings.empty())
+    warnings.emplace_back("Published ports are discarded when using host network mode");
+  for (const auto& [name, endpoint] : endpoints)
+    std::ranges::move(
+        ignored_option_warnings(endpoint.driver_opts, effective_endpoint_options(endpoint.driver_opts),
+                                "an endpoint"),
+        std::back_inserter(warnings));
 }
 
 static void warn_about_empty_port_bindings(const CreateBody& body, std::vector<std::string>& warnings) {
@@ -194,8 +207,7 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
     co_return fail(Code::kInvalid, "Container cannot be created with multiple network endpoints: " + names);
   }
   CO_TRYV(migrate_mac_address(request, minor, endpoints));
-  if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
-    warnings.push_back("Published ports are discarded when using host network mode");
+  warn_about_network_settings(request.host, endpoints, warnings);
   // A container's labels can define routes of the HTTP ingress, which are validated before it is created.
   CO_TRY(const auto route_warnings,
          deps.swarm.executor().ingress->routes().check(call.request().param("name"), request.config,

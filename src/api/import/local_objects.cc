@@ -4,6 +4,7 @@
 #include "engine/networks/properties.h"
 #include "model/network_json.h"
 #include "network/bridge_options.h"
+#include "network/ignored_options.h"
 #include "network/parent_options.h"
 #include "network/pool.h"
 
@@ -80,9 +81,9 @@ Result<Container> decode_inspected_container(const Json& json) {
 static Result<> check_driver(const Network& network) {
   if (network.config_only || is_predefined_name(network.name) || network.driver == "overlay") return {};
   if (network.driver == "bridge") {
-    TRYV(parse_bridge_options(network.options));
+    TRYV(parse_bridge_options(effective_network_options(network.driver, network.options)));
   } else if (uses_parent_interface(network.driver)) {
-    TRYV(parse_parent_options(network.driver, network.options));
+    TRYV(parse_parent_options(network.driver, effective_network_options(network.driver, network.options)));
   } else {
     return fail(Code::kUnsupported, "the network driver " + network.driver + " is not supported");
   }
@@ -105,15 +106,17 @@ Result<Network> decode_inspected_network(const Json& json) {
   network.labels = string_map_at(json, {"Labels"});
   network.options = string_map_at(json, {"Options"});
   network.options.erase("com.docker.network.driver.overlay.vxlanid_list");  // The managers choose a new one.
+  if (string_at(json, {"Scope"}) == "swarm")
+    network.options = effective_network_options(network.driver, network.options);
   network.ipam_options = string_map_at(json, {"IPAM", "Options"});
   if (const std::string ipam = string_at(json, {"IPAM", "Driver"}); !ipam.empty() && ipam != "default")
     return fail(Code::kUnsupported, "the IPAM driver " + ipam + " is not supported");
 
   for (const Json& entry : array_at(json, {"IPAM", "Config"})) {
     TRY(IpamPool pool, from_json<IpamPool>(entry));
-    // Older releases of Docker append the prefix length, and keep the subnets of a disabled IP version.
+    // Older releases of Docker append the prefix length.
     pool.gateway = pool.gateway.substr(0, pool.gateway.find('/'));
-    if (network.enable_ipv6 || !is_ipv6(pool)) network.pools.push_back(std::move(pool));
+    (network.enable_ipv6 || !is_ipv6(pool) ? network.pools : network.unused_pools).push_back(std::move(pool));
   }
   TRYV(check_driver(network));
   return network;

@@ -3,6 +3,8 @@
 #include "api/body.h"
 #include "model/network_json.h"
 #include "network/bridge_options.h"
+#include "network/ignored_options.h"
+#include "network/parent_options.h"
 
 namespace panal {
 
@@ -70,6 +72,19 @@ static Result<> validate_config_network(const NetworkCreateOptions& request) {
   return {};
 }
 
+// A local network keeps the options that have no effect, for clients that compare them with their files. A
+// swarm network cannot, because a node before release 0.17.0 would then discard all of its options.
+static void report_ignored_options(NetworkCreateOptions& request) {
+  Network& network = request.network;
+  const bool is_in_swarm = is_cluster_network(request);
+  std::string driver = network.driver.empty() || network.driver == "default" ? "bridge" : network.driver;
+  if (is_in_swarm && !uses_parent_interface(driver)) driver = "overlay";
+  DriverOptions effective = effective_network_options(driver, network.options);
+  request.warnings =
+      ignored_option_warnings(network.options, effective, "the " + driver + " network " + network.name);
+  if (is_in_swarm) network.options = std::move(effective);
+}
+
 Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, const HttpRequest& http, const Json& json) {
   if (!json.is_object()) return fail(Code::kInvalid, "the request must be a JSON object");
   TRY(auto request, from_json<NetworkCreateOptions>(json));
@@ -93,6 +108,7 @@ Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, const HttpRequ
       resolve_ip_family(request, "com.docker.network.enable_ipv6", request.enable_ipv6, /*fallback=*/false));
   if (request.network.ingress && request.network.driver != "overlay")
     return fail(Code::kInvalid, "an ingress network must use the overlay driver");
+  if (!request.network.config_only) report_ignored_options(request);
   return request;
 }
 

@@ -8,6 +8,7 @@ struct NetworkCreateOptions {
   Network network;
   std::string scope;
   std::optional<bool> enable_ipv4, enable_ipv6;
+  std::vector<std::string> warnings;
 };
 
 Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, const HttpRequest& http, const Json& json);

@@ -9,8 +9,10 @@
 #include "api/cluster/swarm_writer.h"
 #include "api/networks/cluster_networks.h"
 #include "api/networks/network_inspect.h"
+#include "base/text.h"
 #include "model/network_json.h"
 #include "network/bridge_options.h"
+#include "network/pool.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -34,6 +36,7 @@ static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id
 static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonArray config;
   for (const auto& pool : network.pools) config.push_back(to_json(pool));
+  for (const auto& pool : network.unused_pools) config.push_back(to_json(pool));
   JsonObject out{
       {"Name", network.name},
       {"Id", network.id},
@@ -173,6 +176,7 @@ static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
   CO_TRY(NetworkCreateOptions request, parse_network_request(deps, call.request(), json));
   call.object = request.network.name;
   CO_TRYV(access::check_new_network(rights_of(deps, call.user), request.network));
+  std::vector<std::string> warnings = request.warnings;
   std::string id;
   if (is_cluster_network(request)) {
     CO_TRY(id, co_await create_cluster_network(deps, call, std::move(request)));
@@ -180,8 +184,13 @@ static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
     if (is_cluster_network_name(deps, request.network.name))
       co_return fail(Code::kConflict, "network with name " + request.network.name + " already exists");
     CO_TRY(id, co_await deps.networks.create(std::move(request.network)));
+    if (const auto created = deps.networks.find(id))
+      for (const IpamPool& pool : (*created)->unused_pools)
+        warnings.push_back(
+            fmt::format("the subnet {} has no effect, because IPv{} is not enabled for network {}",
+                        pool.subnet, is_ipv6(pool) ? 6 : 4, (*created)->name));
   }
-  co_return co_await call.reply_json(201, JsonObject{{"Id", id}, {"Warning", ""}});
+  co_return co_await call.reply_json(201, JsonObject{{"Id", id}, {"Warning", join(warnings, "; ")}});
 }
 
 static Task<Result<>> remove_network(ApiDeps& deps, Call& call) {

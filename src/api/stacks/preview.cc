@@ -75,8 +75,8 @@ class StackPreview {
   }
 
   Task<Result<JsonObject>> try_network(const RequestedStep& step) {
-    CO_TRYV(co_await write_network_step(writer_, step));
-    co_return JsonObject{};
+    CO_TRY(const auto warnings, co_await write_network_step(writer_, step));
+    co_return warnings.empty() ? JsonObject{} : JsonObject{{"Warnings", json_array(warnings)}};
   }
 
   // "Services" has those that new content would update, which need not be in the Compose file.
@@ -122,14 +122,14 @@ Result<> check_step_count(size_t count) {
               "a deployment can have at most " + std::to_string(kMaxDeploymentSteps) + " steps");
 }
 
-Task<Result<>> write_network_step(SwarmWriter& writer, const RequestedStep& step) {
+Task<Result<std::vector<std::string>>> write_network_step(SwarmWriter& writer, const RequestedStep& step) {
   CO_TRY(NetworkCreateOptions options,
          parse_network_request(writer.deps(), writer.call().request(), step.spec));
   CO_TRYV(access::check_new_network(writer.rights(), options.network));
-  if (!is_cluster_network(options)) co_return Result<>{};
+  if (!is_cluster_network(options)) co_return options.warnings;
   CO_TRY(const ClusterNetwork network, control::new_network(writer.context(), std::move(options.network)));
   CO_TRYV(co_await writer.propose(control::create_network, network));
-  co_return Result<>{};
+  co_return options.warnings;
 }
 
 Task<Result<JsonObject>> try_step(SwarmWriter& writer, const RequestedStep& step, StepExecutor executor) {

@@ -34,7 +34,8 @@ enum class StepExecutor { kClient, kLeader };
 // Describes what the step changes. `writer` must be in a dry run.
 Task<Result<JsonObject>> try_step(SwarmWriter& writer, const RequestedStep& step, StepExecutor executor);
 JsonObject step_result_json(const Result<JsonObject>& result);
-Task<Result<>> write_network_step(SwarmWriter& writer, const RequestedStep& step);
+// Returns the warnings.
+Task<Result<std::vector<std::string>>> write_network_step(SwarmWriter& writer, const RequestedStep& step);
 
 Task<Result<>> handle_stack_preview(ApiDeps& deps, Call& call);
 

@@ -11,6 +11,7 @@
 #include "daemon/config/service_devices.h"
 #include "image/registry_endpoints.h"
 #include "network/bridge_options.h"
+#include "network/ignored_options.h"
 #include "network/ipv4.h"
 #include "network/subnet.h"
 #include "swarm/scheduler/generic_resources.h"
@@ -125,7 +126,8 @@ Result<> normalize_networks(DaemonOptions& options) {
   }
   for (const auto& [driver, driver_options] : options.default_network_opts)
     if (driver == "bridge")
-      if (const auto valid = parse_bridge_options(driver_options); !valid)
+      if (const auto valid = parse_bridge_options(effective_network_options("bridge", driver_options));
+          !valid)
         return fail(wrap("default-network-opts", valid.error()));
   if (!options.bridge.empty() && options.bridge != "none")
     return fail(Code::kUnsupported, "bridge=" + options.bridge +

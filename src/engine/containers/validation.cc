@@ -12,6 +12,7 @@
 #include "container/signals.h"
 #include "engine/containers/mount_requests.h"
 #include "network/endpoint_options.h"
+#include "network/ignored_options.h"
 #include "network/ipv4.h"
 #include "network/subnet.h"
 
@@ -203,12 +204,13 @@ Result<> validate_imported_container(const Container& c, bool has_apparmor) {
       {.cpus = 4096, .cpuset_cpus = kAnyCpu, .cpuset_mems = kAnyCpu, .apparmor = has_apparmor}));
   TRY(const auto requests, imported_mount_requests(c));
   for (const MountRequest& request : requests) TRYV(check_mount(request.mount));
-  for (const auto& [name, endpoint] : c.networks) TRYV(parse_endpoint_options(endpoint.driver_opts));
+  for (const auto& [name, endpoint] : c.networks)
+    TRYV(parse_endpoint_options(effective_endpoint_options(endpoint.driver_opts)));
   return {};
 }
 
 Result<> normalize_endpoint(Endpoint& endpoint) {
-  TRYV(parse_endpoint_options(endpoint.driver_opts));
+  TRYV(parse_endpoint_options(effective_endpoint_options(endpoint.driver_opts)));
   for (const auto& ip : endpoint.ipam.link_local_ips) {
     const auto address = parse_ip(ip);
     if (!address || ip == "0.0.0.0" || ip == "::")

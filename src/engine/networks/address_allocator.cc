@@ -103,6 +103,14 @@ static std::string endpoint_gateway(const Network& network, const IpamPool& pool
   return network.driver == "bridge" && router != pool.auxiliary.end() ? router->second : pool.gateway;
 }
 
+// Returns `address`, or "" if it lies in a subnet of a disabled IP version and is ignored with that subnet.
+static std::string unless_unused(const Network& network, const std::string& address) {
+  const auto ip = parse_ip(address);
+  for (const IpamPool& pool : network.unused_pools)
+    if (const auto subnet = parse_subnet(pool.subnet); ip && subnet && subnet->contains(*ip)) return "";
+  return address;
+}
+
 Result<> AddressAllocator::assign(const Container& container, const Network& network, Endpoint& endpoint,
                                   const std::string& requested) const {
   // A macvlan or ipvlan network has a gateway unless it is isolated or routed (ipvlan's L3 modes). An overlay
@@ -111,10 +119,12 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
                                ? !is_isolated(network) && !parent_options_of(network).is_routed()
                                : network.driver == "bridge" && !network.internal;
   clear_addresses(endpoint);
+  const std::string requested4 = unless_unused(network, requested);
+  const std::string requested6 = unless_unused(network, endpoint.ipam.ipv6_address);
 
   Ip4 mac_suffix = 0;  // The low 32 bits of the endpoint's first address.
-  if (pool_of(network, /*ipv6=*/false) || !requested.empty()) {
-    TRY(const Allocation ipv4, allocate(network, /*ipv6=*/false, requested, endpoint.previous_address));
+  if (pool_of(network, /*ipv6=*/false) || !requested4.empty()) {
+    TRY(const Allocation ipv4, allocate(network, /*ipv6=*/false, requested4, endpoint.previous_address));
     mac_suffix = static_cast<Ip4>(ipv4.address.value);
     endpoint.ip_address = format_ip(ipv4.address);
     endpoint.ip_prefix_len = parse_subnet(ipv4.pool->subnet)->prefix;
@@ -123,17 +133,16 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
 
   // A container that disables IPv6 gets no IPv6 address, unless it would then have no address at all.
   const bool skips_ipv6 = !endpoint.ip_address.empty() && has_ipv6_disabled(container, endpoint);
-  if (!skips_ipv6 && (pool_of(network, /*ipv6=*/true) || !endpoint.ipam.ipv6_address.empty())) {
+  if (!skips_ipv6 && (pool_of(network, /*ipv6=*/true) || !requested6.empty())) {
     // On an overlay network, the IPv6 address is derived from the IPv4 address.
     const std::string paired =
         network.driver == "overlay" ? paired_ipv6_address(network.pools, endpoint.ip_address) : "";
-    if (!paired.empty() && !endpoint.ipam.ipv6_address.empty())
+    if (!paired.empty() && !requested6.empty())
       return fail(Code::kUnsupported,
                   "cannot set an IPv6 address on an overlay network, where it is derived from the IPv4 "
                   "address; remove --ip6");
     TRY(const Allocation ipv6,
-        allocate(network, /*ipv6=*/true, paired.empty() ? endpoint.ipam.ipv6_address : paired,
-                 endpoint.previous_address6));
+        allocate(network, /*ipv6=*/true, paired.empty() ? requested6 : paired, endpoint.previous_address6));
     if (endpoint.ip_address.empty()) mac_suffix = static_cast<Ip4>(ipv6.address.value);
     endpoint.ip6_address = format_ip(ipv6.address);
     endpoint.ip6_prefix_len = parse_subnet(ipv6.pool->subnet)->prefix;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/ignored_options.h"
 #include "network/pool.h"
 
 namespace panal {
@@ -9,7 +10,8 @@ namespace panal {
 // Chooses the parent interface of a new macvlan or ipvlan network. Fails if another network uses that parent
 // in a way that excludes sharing.
 Result<> HostInterfaces::choose_parent(Network& network) const {
-  TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
+  TRY(const ParentOptions options,
+      parse_parent_options(network.driver, effective_network_options(network.driver, network.options)));
   // Without a parent, the network gets a dummy interface, as in Docker.
   network.bridge = options.parent.empty() ? "dm-" + network.id.substr(0, 12) : options.parent;
   network.interface_preexists = kernel_.interface_exists(network.bridge);
@@ -33,7 +35,8 @@ Result<> HostInterfaces::choose_parent(Network& network) const {
 
 Result<> HostInterfaces::choose(Network& network) const {
   if (uses_parent_interface(network.driver)) return choose_parent(network);
-  TRY(const BridgeOptions options, parse_bridge_options(network.options));
+  TRY(const BridgeOptions options,
+      parse_bridge_options(effective_network_options(network.driver, network.options)));
   for (const bool ipv6 : {false, true})
     if (options.mode(ipv6) == GatewayMode::kIsolated && !network.internal)
       return fail(Code::kInvalid, "gateway mode 'isolated' can only be used for an internal network");
@@ -114,7 +117,7 @@ Task<Result<>> HostInterfaces::remove(const Network& network) {
   if (!uses_parent_interface(network.driver) || network.interface_preexists ||
       std::ranges::any_of(registry_.all(), uses_same_parent))
     co_return Result<>{};
-  co_return co_await kernel_.remove_interface(network.bridge);
+  co_return co_await kernel_.detach(/*ns_path=*/"", network.bridge);
 }
 
 }  // namespace panal

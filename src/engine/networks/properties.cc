@@ -1,5 +1,6 @@
 #include "engine/networks/properties.h"
 
+#include "network/ignored_options.h"
 #include "network/subnet.h"
 
 namespace panal {
@@ -12,11 +13,13 @@ const IpamPool* pool_of(const Network& network, bool ipv6) {
 
 BridgeOptions bridge_options_of(const Network& network) {
   if (network.driver != "bridge") return {};
-  return parse_bridge_options(network.options).value_or(BridgeOptions{});
+  return parse_bridge_options(effective_network_options(network.driver, network.options))
+      .value_or(BridgeOptions{});
 }
 
 ParentOptions parent_options_of(const Network& network) {
-  return parse_parent_options(network.driver, network.options).value_or(ParentOptions{});
+  return parse_parent_options(network.driver, effective_network_options(network.driver, network.options))
+      .value_or(ParentOptions{});
 }
 
 AnnouncementOptions announcement_options_of(const Network& network) {
@@ -28,7 +31,7 @@ AnnouncementOptions announcement_options_of(const Network& network) {
 }
 
 EndpointOptions endpoint_options_of(const Endpoint& endpoint) {
-  return parse_endpoint_options(endpoint.driver_opts).value_or(EndpointOptions{});
+  return parse_endpoint_options(effective_endpoint_options(endpoint.driver_opts)).value_or(EndpointOptions{});
 }
 
 bool is_isolated(const Network& network) {

@@ -92,12 +92,9 @@ Result<> SubnetAllocator::choose_subnets(Network& network) const {
   for (const auto& pool : network.pools) requested[is_ipv6(pool)].push_back(pool);
   const bool enabled[2] = {network.enable_ipv4, network.enable_ipv6};
   if (!enabled[0] && !enabled[1]) return fail(Code::kInvalid, "IPv4 or IPv6 must be enabled");
-  for (const bool ipv6 : {false, true})
-    if (!enabled[ipv6] && !requested[ipv6].empty())
-      return fail(
-          Code::kInvalid,
-          "invalid network config:\nsubnet " + requested[ipv6][0].subnet + " is an IPv" + (ipv6 ? "6" : "4") +
-              " subnet, but that IP version is not enabled for this network: add --ipv" + (ipv6 ? "6" : "4"));
+  // As in Docker, the subnets of a disabled IP version are neither checked nor allocated.
+  for (const IpamPool& pool : network.pools)
+    if (!enabled[is_ipv6(pool)] && !pool.subnet.empty()) network.unused_pools.push_back(pool);
   const bool uses_parent = uses_parent_interface(network.driver);
   // An isolated network has no gateway, and neither does an ipvlan network in an L3 mode.
   const auto needs_gateway = [&](bool ipv6) {

@@ -8,6 +8,7 @@
 #include "image/reference.h"
 #include "model/loopback_ports.h"
 #include "network/endpoint_options.h"
+#include "network/ignored_options.h"
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/control/http_routes.h"
@@ -211,7 +212,10 @@ static Result<> check_exclusive_network(const ServiceSpec& spec, const std::stri
 static Result<> check_network_attachments(const Context& context, const ServiceSpec& spec) {
   for (const NetworkAttachment& attachment : spec.task.networks) {
     TRYV(check_network_target(context, attachment.target));
-    TRYV(parse_endpoint_options(attachment.driver_opts));
+    const DriverOptions options = effective_endpoint_options(attachment.driver_opts);
+    TRYV(parse_endpoint_options(options));
+    if (options != attachment.driver_opts)  // An older node rejects every task that has one.
+      TRYV(check_nodes_support(context.store, "endpoint options without an effect", kRelease17));
     if (attachment.target != "host" && attachment.target != "none") continue;
     if (!attachment.driver_opts.empty())
       return invalid_argument("the \"" + attachment.target + "\" network does not accept driver options");
@@ -349,6 +353,10 @@ std::vector<std::string> ignored_options(const ServiceSpec& spec) {
       warnings.push_back("the placement preference spread=" + key +
                          " has no effect: use node.labels.NAME or engine.labels.NAME");
   for (const auto& attachment : spec.task.networks) {
+    std::ranges::move(
+        ignored_option_warnings(attachment.driver_opts, effective_endpoint_options(attachment.driver_opts),
+                                "an endpoint"),
+        std::back_inserter(warnings));
     if (is_predefined_network(attachment.target) && !attachment.aliases.empty())
       warnings.push_back("aliases have no effect on the \"" + attachment.target + "\" network");
     for (const auto& port : spec.ports)

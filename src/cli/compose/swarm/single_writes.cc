@@ -71,11 +71,13 @@ class SingleWriter {
 
  private:
   Result<> create_network(const StackStep& step) const {
-    if (auto created = client_.networks().create(step.spec.as_object()); !created) {
+    auto created = client_.networks().create(step.spec.as_object());
+    if (!created) {
       created.error().message += step.hint;
       return fail(created.error());
     }
     options_.report(step.describe());
+    for (const std::string& warning : created->warnings) options_.warn(warning);
     return {};
   }
 
