@@ -9,6 +9,7 @@
 
 #include "api/permission.h"
 #include "api/query_parameters.h"
+#include "api/recent_lookups.h"
 #include "api/routes.h"
 #include "base/json.h"
 #include "builder/build.h"
@@ -98,6 +99,7 @@ struct ApiDeps {
   DiskUsage& disk;
   VolumeOperations& volume_operations;
   std::shared_ptr<DeploymentTracker> deployments = std::make_shared<DeploymentTracker>(entropy);
+  RecentLookups recent_lookups = {};
   // The daemon sets these before it serves requests.
   ProblemMonitor* problems = nullptr;
   Backups* backups = nullptr;

@@ -23,8 +23,16 @@ ImageReference split_reference(const std::string& text) {
   return out;
 }
 
-Result<ImageReference> split_new_image_name(const std::string& text) {
+Result<ImageReference> split_checked_reference(const std::string& text) {
   ImageReference name = split_reference(text);
+  if (name.to_string() == text) return name;
+  return fail(Code::kInvalid, "invalid reference format: the " +
+                                  std::string(text.ends_with('@') ? "digest" : "tag") + " of \"" + text +
+                                  "\" is empty");
+}
+
+Result<ImageReference> split_new_image_name(const std::string& text) {
+  TRY(ImageReference name, split_checked_reference(text));
   if (!name.digest.empty()) return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
   return name;
 }

@@ -42,9 +42,6 @@ std::string resolve_self(const ApiDeps& deps, const std::string& name);
 // Returns the fields that all objects have in a response.
 Json meta_json(const Meta& meta);
 
-// Appends the digest to an image reference that has none, for clients before API 1.30. Returns a warning if
-// the lookup fails, or else "". It is defined in images/pull_push_import.cc.
-Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_header);
 // Returns the bridges that Panal created. Other nodes cannot reach the addresses on them.
 std::set<std::string> managed_bridges(const Networks& networks);
 

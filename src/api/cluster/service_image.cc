@@ -116,8 +116,7 @@ static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) 
   return !produce_same_tasks(before.task, before.ports, task, next.ports);
 }
 
-// Returns when the image got its tag. A copy from another node has only its build time.
-static WallTime tag_time(ApiDeps& deps, const Found& found) {
+WallTime tag_time(ApiDeps& deps, const Found& found) {
   const std::string id = deps.layers.sha256(found.config);
   const auto image = image_from_config(found.config, id, deps.layers);
   const WallTime built = image ? parse_rfc3339(image->created).value_or(WallTime{}) : WallTime{};

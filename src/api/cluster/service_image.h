@@ -8,6 +8,7 @@
 // tasks therefore has to resolve the tag again.
 #pragma once
 #include "api/api.h"
+#include "engine/images/peers.h"
 #include "store/store.h"
 
 namespace panal {
@@ -20,6 +21,9 @@ enum class RegistryLookup { kSkip, kAllow };
 Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string image,
                                                     std::string registry_auth,
                                                     RegistryLookup lookup = RegistryLookup::kAllow);
+
+// Returns when the image got its tag. A copy from another node or a registry has only its build time.
+WallTime tag_time(ApiDeps& deps, const ImagePeers::Location& found);
 
 // Returns the task spec of `next`, with the platforms of its image. The image differs from the requested one
 // if the update keeps the service's image, starts new tasks, and the tag has moved since it was pinned.

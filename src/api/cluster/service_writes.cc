@@ -5,9 +5,11 @@
 #include "access/service_policy.h"
 #include "agent/volumes/operations.h"
 #include "api/cluster/edited_volumes.h"
+#include "api/cluster/service_digest.h"
 #include "api/cluster/service_image.h"
 #include "api/cluster/spec_view.h"
 #include "base/text.h"
+#include "engine/containers/port_owner.h"
 #include "engine/containers/random_name.h"
 #include "image/registry_auth.h"
 #include "model/loopback_ports.h"
@@ -16,6 +18,7 @@
 #include "swarm/control/service_volumes.h"
 #include "swarm/http_ingress/route.h"
 #include "swarm/scheduler/volume_affinity.h"
+#include "swarm/scheduler/volume_warnings.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/rehearsal.h"
 #include "swarm/volumes/mounts.h"
@@ -41,7 +44,8 @@ static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& 
   for (const auto& port : spec.ports)
     if (port.mode == PublishMode::kIngress && port.published != 0)
       ports.emplace(port.protocol, port.published);
-  return deps.networks.mesh_ports().warnings_for(ports);
+  return deps.networks.mesh_ports().warnings_for(ports, spec.name,
+                                                 port_owner_finder(deps.containers.records()));
 }
 
 // Warns if an update opens a loopback port, as `docker stack deploy` does, which drops host addresses.
@@ -63,7 +67,7 @@ static std::string opened_port_warning(const ServiceSpec& before, const ServiceS
 static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
   std::vector<std::string> warnings = control::ignored_options(spec);
   warnings.push_back(control::device_warning(store, spec));
-  warnings.push_back(local_volume_warning(store, spec));
+  for (auto& warning : local_volume_warnings(store, spec)) warnings.push_back(std::move(warning));
   warnings.push_back(start_first_warning(store, spec, deps.volumes.all()));
   warnings.push_back(control::replica_warning(store, spec));
   for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
@@ -131,9 +135,9 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
     warnings.push_back(is_rehearsal(writer.store())
                            ? "the rehearsal of a restore runs no scheduled jobs"
                            : "the job runs for the first time at " + rfc3339(*first_run));
-  std::string& image = service.spec.task.container.image;
-  if (daemon_resolves_digest(request))
-    warnings.push_back(co_await pin_image(deps, image, service.registry_auth));
+  const DigestRequest digest{nullptr, service.registry_auth, daemon_resolves_digest(request)};
+  CO_TRY(warnings.emplace_back(), co_await settle_digest(writer, digest, service.spec.task));
+  const std::string& image = service.spec.task.container.image;
   // The client gets a warning if only a worker has the tag, since that worker then controls what runs.
   warnings.push_back(deps.swarm.images().warning_for(image));
   service.spec.task.placement.image_platforms =
@@ -199,10 +203,9 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
     warnings = spec_warnings(deps, writer.store(), *update.spec);
     CO_TRYV(check_http_routes(deps, writer.store(), *update.spec, &before, warnings));
     CO_TRYV(check_volume_namesakes(deps, writer.store(), *update.spec));
-    std::string& image = update.spec->task.container.image;
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;
-    if (daemon_resolves_digest(request) && image != before.spec.task.container.image)
-      warnings.push_back(co_await pin_image(deps, image, auth));
+    const DigestRequest digest{&before, auth, daemon_resolves_digest(request)};
+    CO_TRY(warnings.emplace_back(), co_await settle_digest(writer, digest, update.spec->task));
     // This adds the image's platforms. If the update starts new tasks and keeps the image, it also follows a
     // tag that has moved since it was pinned.
     update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);

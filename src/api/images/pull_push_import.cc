@@ -7,6 +7,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/image_resolution.h"
 #include "api/images/manifests.h"
 #include "api/images/platform_param.h"
 #include "base/fd.h"
@@ -22,7 +23,6 @@
 #include "image/url.h"
 #include "io/file_source.h"
 #include "model/container_json.h"
-#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
@@ -297,28 +297,6 @@ Json descriptor_json_with_platforms(const DistributionInfo& descriptor) {
                     {"Platforms", platforms}};
 }
 
-// Describes an image that a node of the swarm holds.
-DistributionInfo describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
-  const std::string& document = found.top_manifest();
-  return {deps.layers.sha256(document), manifest_media_type(document), document.size(), found.platforms};
-}
-
-// Looks a name up on this node, on the managers, in the registry and finally on the workers. Workers come
-// last because anyone who controls one can tag any image with that name. An image that was built or loaded in
-// the swarm is not looked up in a registry, where the same name may belong to another owner.
-Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, RegistryAuth auth,
-                                              std::shared_ptr<CancelToken> cancel) {
-  ImagePeers& peers = deps.swarm.images();
-  auto on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
-  if (on_node && !on_node->from_registry) co_return describe_cluster_image(deps, *on_node);
-  auto descriptor = co_await deps.image_pull.describe(ref, auth, cancel);
-  if (descriptor) co_return descriptor;
-  if (!on_node && !cancel->is_cancelled())
-    on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
-  if (!on_node) co_return descriptor;
-  co_return describe_cluster_image(deps, *on_node);
-}
-
 // Handles GET /distribution/{name}/json. The docker CLI calls it to get the digest that it pins in a service
 // spec.
 Task<Result<>> inspect_distribution(ApiDeps& deps, Call& call) {
@@ -327,55 +305,16 @@ Task<Result<>> inspect_distribution(ApiDeps& deps, Call& call) {
   // The body is not used, but on_close() requires that it has been read.
   CO_TRYV(co_await call.http.body(kMaxJsonBody));
   const auto cancel = call.cancel_on_disconnect();
-  CO_TRY(const DistributionInfo descriptor, co_await describe_image(deps, ref, auth, cancel));
-  // The client's list of platforms has no variants, so the daemon keeps its own for the service that follows.
-  deps.swarm.images().resolved_platforms().put(descriptor.digest, descriptor.platforms);
-  co_return co_await call.reply_json(200, descriptor_json_with_platforms(descriptor));
+  const auto descriptor = co_await describe_image(deps, ref, auth, cancel);
+  if (!cancel->is_cancelled())
+    deps.recent_lookups.put(ref.familiar(),
+                            descriptor ? Result<std::string>(descriptor->digest) : fail(descriptor.error()),
+                            deps.loop.now());
+  if (!descriptor) co_return fail(descriptor.error());
+  co_return co_await call.reply_json(200, descriptor_json_with_platforms(*descriptor));
 }
 
 }  // namespace
-
-// A malformed reference or credentials header leaves `image` unchanged, without a warning.
-Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_header) {
-  auto ref = parse_tagged_reference(image);
-  const auto auth = parse_registry_auth(auth_header);
-  if (!ref || !auth || !ref->digest.empty()) co_return "";
-  auto descriptor = co_await describe_image(deps, *ref, *auth, std::make_shared<CancelToken>());
-  if (!descriptor) co_return "unable to pin image " + image + " to digest: " + descriptor.error().message;
-  deps.swarm.images().resolved_platforms().put(descriptor->digest, descriptor->platforms);
-  ref->digest = descriptor->digest;
-  image = ref->familiar();
-  co_return "";
-}
-
-static ResolvedImage resolved_image(const DistributionInfo& info) {
-  return {info.digest, platform_names(info.platforms)};
-}
-
-// Returns the digest to which the leader updates a service that follows a tag. If the image came from a
-// registry, only the registry is authoritative, because a node's copy may be older than what the service
-// runs.
-static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::string image,
-                                                          std::string auth_header,
-                                                          std::shared_ptr<CancelToken> cancel) {
-  CO_TRY(const ImageRef ref, parse_tagged_reference(image));
-  CO_TRY(const RegistryAuth auth, parse_registry_auth(auth_header));
-  ImagePeers& peers = deps.swarm.images();
-  const auto on_manager = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
-  if (on_manager && !on_manager->from_registry)
-    co_return resolved_image(describe_cluster_image(deps, *on_manager));
-
-  const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
-  if (in_registry) co_return resolved_image(*in_registry);
-
-  // An image that was built on a worker and never pushed has no registry in its name.
-  if (!on_manager && ref.domain == "docker.io" && !cancel->is_cancelled()) {
-    const auto on_worker = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
-    if (on_worker && !on_worker->from_registry)
-      co_return resolved_image(describe_cluster_image(deps, *on_worker));
-  }
-  co_return std::unexpected(in_registry.error());
-}
 
 void add_image_transfer_routes(Api& api) {
   // The leader uses this callback to resolve the images of services that follow a tag.

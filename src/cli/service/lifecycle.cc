@@ -29,12 +29,12 @@ Result<ServiceMode> parse_mode(const std::string& mode) {
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
 }
 
-void set_image_from_flags(const Session& session, const std::string& image, ServiceSpec& spec) {
+Result<> set_image_from_flags(const Session& session, const std::string& image, ServiceSpec& spec) {
   const ImageResolveOptions options{.client = session.client,
                                     .config = session.config,
                                     .query_registry = !session.args.get_bool("no-resolve-image"),
                                     .send_credentials = session.args.get_bool("with-registry-auth")};
-  set_image(options, image, spec.task, print_error);
+  return set_image(options, image, spec.task, print_error);
 }
 
 // Returns true if a flag is given that is not in `names`.
@@ -113,7 +113,7 @@ Result<int> create_service(Session& session) {
   if (is_job(spec.mode) && (spec.update || spec.rollback))
     return fail(Code::kInvalid, "update and rollback configuration is not supported for jobs");
   TRYV(apply_list_flags(session, spec));
-  set_image_from_flags(session, args.positional[0], spec);
+  TRYV(set_image_from_flags(session, args.positional[0], spec));
 
   TRY(const client::WriteResult created,
       session.client.services().create(request.body(), registry_auth(session, spec)));
@@ -135,7 +135,8 @@ Result<int> update_service(Session& session) {
   const auto edit = [&](ServiceRequest& request) -> Result<> {
     TRYV(apply_scalar_flags(session, request));
     TRYV(apply_list_flags(session, request.spec));
-    if (session.args.has("image")) set_image_from_flags(session, session.args.get("image"), request.spec);
+    if (session.args.has("image"))
+      TRYV(set_image_from_flags(session, session.args.get("image"), request.spec));
     return {};
   };
   std::string id;

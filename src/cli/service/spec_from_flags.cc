@@ -166,9 +166,9 @@ Result<> apply_scalar_flags(const Session& session, ServiceRequest& request) {
   return {};
 }
 
-void set_image(const ImageResolveOptions& options, const std::string& reference, TaskSpec& task,
-               const std::function<void(const std::string&)>& warn) {
-  client::ImageReference name = client::split_reference(reference);
+Result<> set_image(const ImageResolveOptions& options, const std::string& reference, TaskSpec& task,
+                   const std::function<void(const std::string&)>& warn) {
+  TRY(client::ImageReference name, client::split_checked_reference(reference));
   if (name.tag.empty() && name.digest.empty()) name.tag = "latest";
   // The spec holds the short name of a Docker Hub image, so that both spellings give the same spec.
   for (const std::string_view prefix : {"docker.io/", "index.docker.io/"})
@@ -178,7 +178,7 @@ void set_image(const ImageResolveOptions& options, const std::string& reference,
     name.repository.erase(0, kOfficial.size());
   const std::string image = name.to_string();
   task.container.image = image;
-  if (!options.query_registry || !name.digest.empty()) return;
+  if (!options.query_registry || !name.digest.empty()) return {};
 
   client::Headers auth;
   if (options.send_credentials) auth = client::auth_header_for_image(options.config, name.repository);
@@ -186,16 +186,20 @@ void set_image(const ImageResolveOptions& options, const std::string& reference,
   if (!distribution) {
     std::string lab_hint = missing_image_hint(options.client, image);
     if (!lab_hint.empty() && options.client.images().inspect_raw(image).has_value()) lab_hint.clear();
-    return warn(
-        "image " + image +
-        " could not be accessed on a registry to record\nits digest. Each node will access " + image +
-        " independently,\npossibly leading to different nodes running different\nversions of the image.\n" +
-        lab_hint);
+    // The daemon's warning follows, with the reason and the image that it has chosen.
+    warn("image " + image +
+         " could not be accessed on a registry to record\nits digest. Unless the swarm knows one, each node "
+         "will access\n" +
+         image +
+         " independently, possibly leading to different\nnodes running different versions of the image.\n" +
+         lab_hint);
+    return {};
   }
   task.container.image += "@" + distribution->digest;
   if (!distribution->platforms.empty()) task.placement.platforms.clear();
   for (const client::ImagePlatform& platform : distribution->platforms)
     task.placement.platforms.push_back({platform.architecture, platform.os});
+  return {};
 }
 
 }  // namespace panal::cli

@@ -21,7 +21,7 @@ struct ImageResolveOptions {
 };
 // Sets the image. If the registry provides its digest and platforms, it pins them, so that every node runs
 // the same image. A failed registry query only calls `warn`.
-void set_image(const ImageResolveOptions& options, const std::string& image, TaskSpec& task,
-               const std::function<void(const std::string&)>& warn);
+Result<> set_image(const ImageResolveOptions& options, const std::string& image, TaskSpec& task,
+                   const std::function<void(const std::string&)>& warn);
 
 }  // namespace panal::cli

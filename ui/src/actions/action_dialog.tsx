@@ -12,7 +12,7 @@ import { Count } from '../components/count';
 import { useViewState } from '../state/view_state';
 import { isJob } from '../state/rows';
 import { defineMessages } from '../text/messages';
-import { ConflictError, executeAction, getService } from './execute';
+import { ConflictError, type Outcome, executeAction, getService } from './execute';
 import { ImageField } from './image_field';
 import { NewService } from './new_service';
 import { type LoadedSpecs, type Action, removesTarget, maxReplicas } from './action';
@@ -27,6 +27,7 @@ const msg = defineMessages({
   marked: ['Affected tasks (highlighted): {n}', 'Tareas afectadas (resaltadas): {n}'],
   same: ['Equivalent command', 'Comando equivalente'],
   cancel: ['Cancel', 'Cancelar'],
+  close: ['Close', 'Cerrar'],
 });
 
 function NodeLabels({ labels, change }: { labels: Pairs; change: (labels: Pairs) => void }) {
@@ -63,12 +64,28 @@ function useLoadedSpecs(action: Action, isSending: { current: boolean }, reportE
   }, [action.target, action.kind, service?.index]);
 }
 
+/** Replaces the form after an action that has succeeded with warnings. */
+function WarningsDialog({ title, warnings, close }: { title: string; warnings: readonly string[]; close: () => void }) {
+  const button = useRef<HTMLButtonElement>(null);
+  useEffect(() => button.current?.focus(), []);
+  return (
+    <section class="action-dialog" aria-label={title}>
+      <h3>{title}</h3>
+      <div class="foot">
+        {warnings.map((warning) => <p key={warning} class="bad" role="alert">{warning}</p>)}
+        <div class="buttons"><button type="button" class="button go" ref={button} onClick={close}>{msg('close')}</button></div>
+      </div>
+    </section>
+  );
+}
+
 export function ActionDialog({ action }: { action: Action }) {
   const view = useViewState();
   const { cluster } = view;
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
   const [serverError, setServerError] = useState('');
+  const [warned, setWarned] = useState<Outcome | null>(null);
   const affected = view.affected.value;
   void cluster.services.value;
   void cluster.nodes.value;
@@ -81,6 +98,13 @@ export function ActionDialog({ action }: { action: Action }) {
   if (!preview) return null;
 
   const change = (next: Action) => { view.action.value = next; };
+  const finish = ({ created }: Outcome) => {
+    view.back();
+    if (removesTarget(action.kind)) view.back();
+    if (created) view.open({ kind: 'service', id: created });
+  };
+  if (warned) return <WarningsDialog title={preview.title} warnings={warned.warnings ?? []} close={() => finish(warned)} />;
+
   const submit = (event: Event) => {
     event.preventDefault();
     if (!preview.isReady || isBusy) return;
@@ -88,11 +112,7 @@ export function ActionDialog({ action }: { action: Action }) {
     isSending.current = true;
     setServerError('');
     executeAction(cluster.engine, action, [...affected.values()].flatMap((task) => task.container ?? []))
-      .then((created) => {
-        view.back();
-        if (removesTarget(action.kind)) view.back();
-        if (created) view.open({ kind: 'service', id: created });
-      })
+      .then((outcome) => (outcome?.warnings?.length ? setWarned(outcome) : finish(outcome ?? {})))
       .catch((error: unknown) => {
         if (error instanceof ConflictError) {
           change({ ...action, ...error.current });

@@ -16,21 +16,41 @@ interface DistributionInfo {
 
 /**
  * Pins the image to its digest and records its platforms, as the docker CLI does, so that every node runs the same
- * image. If the registry is unreachable, the image stays unpinned.
+ * image. Returns false if the lookup fails. The daemon then chooses the image, and explains that in a warning.
  */
-async function pinImage(engine: ApiClient, { TaskTemplate: task }: ServiceSpec, image: string): Promise<void> {
+async function pinImage(engine: ApiClient, { TaskTemplate: task }: ServiceSpec, image: string): Promise<boolean> {
   const distribution = await engine.get<DistributionInfo>(`/distribution/${image.split('/').map(encodeURIComponent).join('/')}/json`).catch(() => null);
   const digest = distribution?.Descriptor?.digest;
   task.ContainerSpec.Image = digest && !image.includes('@') ? `${image}@${digest}` : image;
   // 32-bit ARM nodes report more specific names, such as armv7l.
   const platforms = (distribution?.Platforms ?? []).map(({ architecture = '', os = '' }) => ({ Architecture: architecture === 'arm' ? '' : architecture, OS: os }));
   if (platforms.length) task.Placement = { ...task.Placement, Platforms: platforms };
+  return digest !== undefined;
 }
 
-async function changeService(engine: ApiClient, id: string, change: (spec: ServiceSpec) => void | Promise<void>, extraQuery = '', login = ''): Promise<void> {
+interface WriteResponse {
+  ID?: string;
+  Warnings?: string[] | null;
+}
+
+export interface Outcome {
+  /** The ID of a new service. */
+  created?: string | undefined;
+  /** What the user must read although the action has succeeded. */
+  warnings?: readonly string[];
+}
+
+async function changeService(engine: ApiClient, id: string, change: (spec: ServiceSpec) => void, extraQuery = ''): Promise<void> {
   const { Version, Spec } = await getService(engine, id);
-  await change(Spec);
-  await engine.post(`/services/${id}/update?version=${Version.Index}&registryAuthFrom=spec${extraQuery}`, Spec, login);
+  change(Spec);
+  await engine.post(`/services/${id}/update?version=${Version.Index}&registryAuthFrom=spec${extraQuery}`, Spec);
+}
+
+async function changeImage(engine: ApiClient, action: Action): Promise<Outcome> {
+  const { Version, Spec } = await getService(engine, action.target);
+  const isResolved = await pinImage(engine, Spec, action.image ?? '');
+  const response = await engine.post<WriteResponse | undefined>(`/services/${action.target}/update?version=${Version.Index}&registryAuthFrom=spec`, Spec, loginFor(action));
+  return { warnings: isResolved ? [] : response?.Warnings ?? [] };
 }
 
 /** Another user changed the object after the form loaded it, so nothing was sent. `current` updates the action. */
@@ -67,26 +87,26 @@ function newLabels({ labels, labelsBefore }: Action, current: Record<string, str
   return out;
 }
 
-async function createService(engine: ApiClient, action: Action): Promise<string> {
+async function createService(engine: ApiClient, action: Action): Promise<Outcome> {
   const { name = '', image = '', port = '', draft } = action;
   const spec: ServiceSpec = { Name: name, TaskTemplate: { ContainerSpec: { Image: image } }, Mode: specOfMode(action) };
-  await pinImage(engine, spec, image);
+  const isResolved = await pinImage(engine, spec, image);
   const wanted = draft && changedSections(draft).length ? applyDraft(draft, spec) : spec;
   const { published, target } = parsePort(port) ?? {};
   const first = published ? [{ Protocol: 'tcp', TargetPort: target, PublishedPort: published, PublishMode: 'ingress' }] : [];
   const ports = [...first, ...(wanted.EndpointSpec?.Ports ?? [])];
   const complete = ports.length ? { ...wanted, EndpointSpec: { ...wanted.EndpointSpec, Ports: ports } } : wanted;
-  const { ID } = await engine.post<{ ID: string }>('/services/create', complete, loginFor(action));
-  return ID;
+  const { ID, Warnings } = await engine.post<WriteResponse>('/services/create', complete, loginFor(action));
+  return { created: ID, warnings: isResolved ? [] : Warnings ?? [] };
 }
 
 async function forEach(containers: readonly string[], call: (id: string) => Promise<unknown>): Promise<void> {
   await Promise.all(containers.map(call));
 }
 
-/** `containers` are the targets of a container action. Resolves with the service's ID if one was created. */
-export async function executeAction(engine: ApiClient, action: Action, containers: readonly string[]): Promise<string | void> {
-  const { kind, target, replicas = 0, image = '' } = action;
+/** `containers` are the targets of a container action. */
+export async function executeAction(engine: ApiClient, action: Action, containers: readonly string[]): Promise<Outcome | void> {
+  const { kind, target, replicas = 0 } = action;
   switch (kind) {
     case 'create':
       return createService(engine, action);
@@ -96,7 +116,7 @@ export async function executeAction(engine: ApiClient, action: Action, container
         else Mode.Replicated = { Replicas: replicas };
       });
     case 'update':
-      return changeService(engine, target, (spec) => pinImage(engine, spec, image), '', loginFor(action));
+      return changeImage(engine, action);
     case 'edit':
       return editService(engine, action);
     case 'rollback':

@@ -3,6 +3,7 @@
 #include "cli/compose/operations/containers.h"
 #include "cli/service/spec_from_flags.h"
 #include "client/credentials.h"
+#include "client/image_reference.h"
 #include "client/images.h"
 #include "compose/plan/requests.h"
 #include "compose/stack/stack.h"
@@ -20,6 +21,15 @@ static bool keep_current_image(const client::ServiceInfo& current, const std::st
   if (label_value(current.labels, kStackImageLabel) != image) return false;
   task.container.image = current.image();
   return true;
+}
+
+// Returns true if `service update --image` has given the service another repository or tag than `image` has.
+static bool runs_other_name(const client::ServiceInfo& current, const std::string& image) {
+  const client::ImageReference running = client::split_reference(current.image());
+  const client::ImageReference wanted = client::split_reference(image);
+  if (client::qualify_repository(running.repository) != client::qualify_repository(wanted.repository))
+    return true;
+  return !running.tag.empty() && running.tag != (wanted.tag.empty() ? "latest" : wanted.tag);
 }
 
 Result<> ServiceImages::prepare(const std::string& service) {
@@ -60,8 +70,9 @@ void ServiceImages::build_if_unavailable(const std::string& service, const std::
 
 void ServiceImages::preserve_digest(const std::string& service, const client::ServiceInfo& current,
                                     TaskSpec& task) const {
-  if (options_.images.pull == PullPolicy::kMissing && !project_.find_service(service)->find("build"))
-    keep_current_image(current, service_image(project_, service), task);
+  if (options_.images.pull != PullPolicy::kMissing || project_.find_service(service)->find("build")) return;
+  const std::string image = service_image(project_, service);
+  if (!runs_other_name(current, image)) keep_current_image(current, image, task);
 }
 
 // Whether the image was built or loaded locally and has never been pushed or pulled.
@@ -70,33 +81,34 @@ bool ServiceImages::is_local_only(const std::string& image) const {
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
 }
 
-void ServiceImages::resolve(ServiceSpec& spec, const client::ServiceInfo* current) const {
+Result<> ServiceImages::resolve(ServiceSpec& spec, const client::ServiceInfo* current) const {
   TaskSpec& task = spec.task;
   const std::string image = task.container.image;
+  TRYV(client::split_checked_reference(image));
   // A file that names the pinned image, as one from `stack export` does, keeps what was resolved with it.
   if (current && image == current->image() && image.contains('@')) {
     if (const std::string name = label_value(current->labels, kStackImageLabel); !name.empty())
       spec.labels[kStackImageLabel] = name;
     if (task.placement.platforms.empty())
       task.placement.platforms = current->typed_spec.task.placement.platforms;
-    return;
+    return {};
   }
   if (ctx_.dry_run && !options_.resolves_in_dry_run) {
-    if (current && keep_current_image(*current, image, task))
+    if (current && !runs_other_name(*current, image) && keep_current_image(*current, image, task))
       task.placement.platforms = current->typed_spec.task.placement.platforms;
-    return;
+    return {};
   }
   // Unless the image must always be resolved, a service whose image name is unchanged keeps its digest.
   if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, task))
-    return;
+    return {};
   // A digest or an image ID already identifies one image.
-  if (image.contains('@') || is_image_id(image)) return;
+  if (image.contains('@') || is_image_id(image)) return {};
   const cli::ImageResolveOptions lookup{
       .client = ctx_.client,
       .config = ctx_.config,
       .query_registry = options_.resolve_image != ResolveImage::kNever && !is_local_only(image),
       .send_credentials = options_.send_credentials};
-  cli::set_image(lookup, image, task, options_.warn_about_image);
+  return cli::set_image(lookup, image, task, options_.warn_about_image);
 }
 
 client::Headers ServiceImages::credentials_for(const TaskSpec& task) const {

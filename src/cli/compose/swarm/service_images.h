@@ -22,7 +22,7 @@ class ServiceImages {
   // the service has no `build` section.
   void preserve_digest(const std::string& service, const client::ServiceInfo& current, TaskSpec& task) const;
   // Pins the spec's image as `resolve_image` specifies. `current` is null for a new service.
-  void resolve(ServiceSpec& spec, const client::ServiceInfo* current) const;
+  Result<> resolve(ServiceSpec& spec, const client::ServiceInfo* current) const;
   // Returns the registry credentials for the nodes, if the user chose to send them.
   client::Headers credentials_for(const TaskSpec& task) const;
 

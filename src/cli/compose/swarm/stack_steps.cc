@@ -198,7 +198,8 @@ class StackStepBuilder {
       step.current = *current;
       preserve_current_settings(service, *current, request);
     }
-    images_.resolve(request.spec, current);
+    if (auto resolved = images_.resolve(request.spec, current); !resolved)
+      return fail(wrap("service " + service, resolved.error()));
     step.spec = request.body();
     step.auth = images_.credentials_for(request.spec.task);
     // The condition "started" needs no wait, because of the order of the steps.

@@ -1,0 +1,48 @@
+#include "api/cluster/image_resolution.h"
+
+#include "node/swarm_node.h"
+#include "swarm/spec/image_platforms.h"
+
+namespace panal {
+
+DistributionInfo describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
+  const std::string& document = found.top_manifest();
+  return {deps.layers.sha256(document), manifest_media_type(document), document.size(), found.platforms};
+}
+
+enum class WorkerImages { kIgnore, kAccept };
+
+static Task<Result<DistributionInfo>> look_up(ApiDeps& deps, ImageRef ref, RegistryAuth auth,
+                                              WorkerImages workers, std::shared_ptr<CancelToken> cancel) {
+  ImagePeers& peers = deps.swarm.images();
+  auto on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
+  if (on_node && !on_node->from_registry) co_return describe_cluster_image(deps, *on_node);
+  auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
+  if (in_registry || cancel->is_cancelled()) co_return in_registry;
+
+  if (!on_node && workers == WorkerImages::kAccept)
+    on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
+  // Only a tag can have moved since a node pulled it.
+  if (!on_node || (on_node->from_registry && ref.digest.empty())) co_return in_registry;
+  co_return describe_cluster_image(deps, *on_node);
+}
+
+Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, RegistryAuth auth,
+                                              std::shared_ptr<CancelToken> cancel) {
+  CO_TRY(DistributionInfo info, co_await look_up(deps, ref, auth, WorkerImages::kAccept, cancel));
+  deps.swarm.images().resolved_platforms().put(info.digest, info.platforms);
+  co_return info;
+}
+
+Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::string image, std::string auth_header,
+                                                   std::shared_ptr<CancelToken> cancel) {
+  CO_TRY(const ImageRef ref, parse_tagged_reference(image));
+  CO_TRY(const RegistryAuth auth, parse_registry_auth(auth_header));
+  // Nobody sees a warning here. An image that was built on a worker and never pushed has no registry in its
+  // name.
+  const auto workers = ref.domain == "docker.io" ? WorkerImages::kAccept : WorkerImages::kIgnore;
+  CO_TRY(const DistributionInfo info, co_await look_up(deps, ref, auth, workers, cancel));
+  co_return ResolvedImage{info.digest, platform_names(info.platforms)};
+}
+
+}  // namespace panal
