@@ -116,6 +116,16 @@ int find_non_breaking_space(std::string_view text, int last_line) {
   return found;
 }
 
+// Returns the number of the first line up to `last_line` that is a Markdown code fence, or 0. An indented one
+// may be part of a value.
+int find_code_fence(std::string_view text, int last_line) {
+  for (int line = 1; line <= last_line && !text.empty(); ++line) {
+    if (text.starts_with("```") || text.starts_with("~~~")) return line;
+    text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  }
+  return 0;
+}
+
 class YamlTreeBuilder {
  public:
   YamlTreeBuilder(std::string_view text, int file) : text_(text), file_(file), reader_(text) {}
@@ -154,8 +164,10 @@ class YamlTreeBuilder {
     if (auto event = reader_.next()) return std::move(*event);
     const YamlSyntaxError error = reader_.error();
     std::string reason = error.problem;
-    // This is libyaml's message, which does not name the usual causes.
-    if (reason == "found character that cannot start any token")
+    // libyaml's messages do not name the usual causes.
+    if (const int line = find_code_fence(text_, error.position.line))
+      reason += " (line " + std::to_string(line) + " is a Markdown code fence: remove it)";
+    else if (reason == "found character that cannot start any token")
       reason += " (indent with spaces, not tabs, and quote values that begin with @, ` or %)";
     if (const int line = find_non_breaking_space(text_, error.position.line))
       reason += " (line " + std::to_string(line) +

@@ -40,6 +40,8 @@ TEST_CASE("YAML aliases expand, and explicit keys override merged keys") {
   CHECK(parse_and_describe("a: 1\n---\nb: 2\n") == "{ a=1 }{ b=2 }");
   CHECK(parse_and_describe("a:\u00a0\n  b: 1\n").find("line 1 contains a non-breaking space") !=
         std::string::npos);
+  CHECK(parse_and_describe("```yaml\na: 1\n```\n").contains("line 1 is a Markdown code fence"));
+  CHECK(parse_and_describe("a: 1\n```\n").contains("line 2 is a Markdown code fence"));
   CHECK(parse_and_describe("a: *b") == "1:4: alias *b refers to anchor &b, which is not defined before it");
   CHECK(parse_and_describe("a: {<<: 1}").starts_with("1:9: the value of \"<<\" must be a mapping"));
 }

@@ -120,6 +120,16 @@ static Result<std::string> require_listen_address(const std::string& input) {
   return input;
 }
 
+// Clients inspect and update the node right after the response. The swarm exists even if the wait times out.
+static Task<void> wait_until_node_is_ready(ApiDeps& deps, std::string id) {
+  const auto is_ready = [&] {
+    const ManagerPtr manager = deps.swarm.manager();
+    const Node* node = manager ? manager->store().node(id) : nullptr;
+    return !node || node->state == NodeState::kReady;
+  };
+  (void)co_await poll_until(deps.loop, /*interval=*/5ms, is_ready, /*timeout=*/5s);
+}
+
 static Task<Result<>> handle_init(ApiDeps& deps, Call& call) {
   CO_TRY(const auto body, co_await read_body_as<SwarmInitRequest>(call));
   // 0 selects the default port. The range is that of IANA's registered ports.
@@ -147,6 +157,7 @@ static Task<Result<>> handle_init(ApiDeps& deps, Call& call) {
   CO_TRYV(keep_identity(body, options));
   CO_TRY(const std::string id, co_await deps.swarm.driver().init(std::move(options)));
   co_await deps.networks.kernel().sync_firewall();  // other nodes may connect after this response
+  co_await wait_until_node_is_ready(deps, id);
   co_return co_await call.reply_json(200, Json(id));
 }
 

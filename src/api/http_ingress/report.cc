@@ -6,6 +6,7 @@
 #include "agent/http_ingress/container_routes.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "api/body.h"
+#include "ca/hosts/user_requests.h"
 #include "model/ingress_settings_json.h"
 #include "model/traefik_entry_points.h"
 #include "node/swarm_node.h"
@@ -248,6 +249,7 @@ static Result<> mark_routes_to_host(ApiDeps& deps, std::span<HttpRoute> routes) 
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
+  CO_TRYV(check_traefik_options_size(settings.traefik_options));
   std::vector<RouteSource> sources;
   if (const ManagerPtr manager = deps.swarm.manager()) {
     CO_TRYV(co_await manager->catch_up());

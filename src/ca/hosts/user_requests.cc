@@ -127,7 +127,7 @@ static Result<std::vector<std::string>> normalized_ranges(const std::vector<std:
   return out;
 }
 
-static Result<> check_traefik_options_size(const std::map<std::string, std::string>& options) {
+Result<> check_traefik_options_size(const std::map<std::string, std::string>& options) {
   size_t bytes = 0;
   for (const auto& [key, value] : options) bytes += key.size() + value.size();
   if (options.size() <= kMaxTraefikOptionCount && bytes <= kMaxTraefikOptionsBytes) return {};

@@ -7,6 +7,7 @@
 
 namespace panal {
 
+Result<> check_traefik_options_size(const std::map<std::string, std::string>& options);
 Result<IngressSettings> updated_settings(IngressSettings settings, const IngressSettingsUpdate& update,
                                          WebCrypto& crypto);
 

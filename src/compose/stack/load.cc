@@ -126,7 +126,12 @@ Result<Project> load_stack(LoadOptions options, const ReadFile& read) {
     return compose;
   }
   // The comparison builds service specs, which need a complete model.
-  if (options.skip_interpolation || options.skip_normalization) return stack;
+  if (options.skip_interpolation) return stack;
+  if (std::exchange(options.skip_normalization, false)) {
+    if (options.name.empty()) options.name = "stack";
+    if (auto complete = load_stack(options, read_once)) stack->warnings = std::move(complete->warnings);
+    return stack;
+  }
   const auto paths = compose ? differing_fields(*stack, std::move(*compose)) : std::vector<std::string>();
   if (!paths.empty())
     stack->warnings.push_back(

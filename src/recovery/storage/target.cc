@@ -92,12 +92,21 @@ static std::string_view unquote(std::string_view value) {
   return is_quoted ? value.substr(1, value.size() - 2) : value;
 }
 
+// Also trims no-break spaces, which text from a web page often has.
+static std::string_view trim_pasted(std::string_view text) {
+  constexpr std::string_view kNoBreakSpace = "\u00a0";
+  text = trim(text);
+  while (text.starts_with(kNoBreakSpace)) text = trim(text.substr(kNoBreakSpace.size()));
+  while (text.ends_with(kNoBreakSpace)) text = trim(text.substr(0, text.size() - kNoBreakSpace.size()));
+  return text;
+}
+
 // Removes the quotes, and a comment that follows a space. A password without quotes has no comment, because
 // it may contain any text.
 static std::string_view parse_credential_value(std::string_view name, std::string_view text) {
   for (size_t at = text.find('#', 1); at != text.npos; at = text.find('#', at + 1)) {
-    if (text[at - 1] != ' ' && text[at - 1] != '\t') continue;
-    const std::string_view value = trim(text.substr(0, at));
+    const std::string_view value = trim_pasted(text.substr(0, at));
+    if (value.size() == at) continue;
     const bool has_quote = text[0] == '"' || text[0] == '\'';
     if (has_quote ? unquote(value) != value : name != "RESTIC_REST_PASSWORD") return unquote(value);
   }
@@ -111,11 +120,11 @@ static Result<std::map<std::string, std::string>> parse_variables(const std::str
   int number = 0;
   for (const std::string& raw : split(text, '\n')) {
     ++number;
-    std::string_view line = trim(raw);
+    std::string_view line = trim_pasted(raw);
     if (line.empty() || line[0] == '#' || line[0] == ';' || line[0] == '[') continue;
     if (line.starts_with("export ")) line.remove_prefix(7);
     const size_t equals = line.find('=');
-    std::string name = upper(trim(line.substr(0, equals)));
+    std::string name = upper(trim_pasted(line.substr(0, equals)));
     if (name == "REGION" || name == "AWS_REGION") name = "AWS_DEFAULT_REGION";
     if (std::ranges::count(kIgnoredCredentials, name) > 0) continue;
     if (name.starts_with("RESTIC_PASSWORD"))
@@ -126,7 +135,7 @@ static Result<std::map<std::string, std::string>> parse_variables(const std::str
     if (equals == line.npos || std::ranges::count(known, name) == 0)
       return fail(Code::kInvalid, fmt::format("line {} of the credentials: expected {}=VALUE or {}=VALUE",
                                               number, known[0], known[1]));
-    const std::string_view value = parse_credential_value(name, trim(line.substr(equals + 1)));
+    const std::string_view value = parse_credential_value(name, trim_pasted(line.substr(equals + 1)));
     if (!is_plain_text(value))
       return fail(Code::kInvalid, fmt::format("line {} of the credentials has a control character", number));
     if (!value.empty() && !variables.emplace(name, value).second)

@@ -42,6 +42,8 @@ TEST_CASE("backup target: credentials may have comments and the settings of othe
         .env.at("AWS_SECRET_ACCESS_KEY");
   };
   CHECK(secret_of("b  # the key") == "b");
+  CHECK(secret_of("\u00a0 'b'\u00a0") == "b");
+  CHECK(secret_of("b\u00a0# the key") == "b");
   CHECK(secret_of("#b#c") == "#b#c");
   CHECK(secret_of("'b #c'") == "b #c");
   CHECK(secret_of("'b #c'\t# the 'key'") == "b #c");
