@@ -12,8 +12,6 @@ namespace panal {
 // A removal renames the directory before it deletes the record, so that a volume of the same name never finds
 // old data after a crash. The prefix is followed by NAME:N, since the name can be reused meanwhile.
 static constexpr const char* kRemovalPrefix = ".removed-";
-// The kernel keeps writing to a share after its unmount, so nothing is lost by not waiting.
-static constexpr Duration kShareFlushTimeout = 2s;
 
 static std::string volume_option(const Volume& volume, const char* key) {
   const auto it = volume.options.find(key);
@@ -21,16 +19,6 @@ static std::string volume_option(const Volume& volume, const char* key) {
 }
 static bool is_local(const Volume& volume) { return volume.driver == "local"; }
 static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
-
-// Returns the server that the mount of the volume contacts, or an empty string.
-static std::string server_of(const Volume& volume) {
-  if (!is_share_type(volume_option(volume, "type"))) return "";
-  for (const std::string& option : split(volume_option(volume, "o"), ','))
-    if (option.starts_with("addr=")) return option.substr(5);
-  // The device is "//SERVER/SHARE" or "SERVER:/PATH".
-  const std::string device = volume_option(volume, "device");
-  return device.substr(0, device.starts_with("//") ? device.find('/', 2) : device.rfind(":/"));
-}
 
 static std::unexpected<Error> being_copied(const std::string& name) {
   return fail(Code::kConflict, "volume " + name + " is being copied: try again later");
@@ -101,9 +89,9 @@ Result<> Volumes::create_directory(const Volume& volume) const {
 }
 
 // A directory that holds anything stays, because removing it fails.
-void Volumes::remove_empty_directory(const std::string& name) const {
-  (void)files_.remove_dir(dir_ + "/" + name + "/_data");
-  (void)files_.remove_dir(dir_ + "/" + name);
+static void remove_empty_volume_directory(HostFiles& files, const std::string& dir) {
+  (void)files.remove_dir(dir + "/_data");
+  (void)files.remove_dir(dir);
 }
 
 Result<> Volumes::load() {
@@ -140,7 +128,7 @@ Task<void> Volumes::remove_orphans() {
   // This loop completes before the first suspension, after which volumes can be created.
   for (const auto& name : files_.list_dir_or_empty(dir_)) {
     if (!name.starts_with(kRemovalPrefix)) {
-      if (!volumes_.contains(name)) remove_empty_directory(name);
+      if (!volumes_.contains(name)) remove_empty_volume_directory(files_, dir_ + "/" + name);
       continue;
     }
     being_removed.push_back(dir_ + "/" + name);
@@ -246,7 +234,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   if (is_local(volume)) {
     volume.mountpoint = dir_ + "/" + name + "/_data";
     if (auto made_dir = create_directory(volume); !made_dir) {
-      remove_empty_directory(name);
+      remove_empty_volume_directory(files_, dir_ + "/" + name);
       co_return fail(wrap("create " + name, made_dir.error()));
     }
   } else {
@@ -320,33 +308,18 @@ Task<Result<std::string>> Volumes::mount(std::string name, std::string container
   }
   if (!needs_mount(volume)) co_return volume.mountpoint;
 
-  const std::string server = server_of(volume), device = volume_option(volume, "device");
-  Result<> mounted;
-  if (server.empty() && device.starts_with('/')) mounted = co_await shares_.reach({UserPath(device)});
-  if (mounted)
-    mounted =
-        co_await (server.empty() ? mount_device(volume) : shares_.mount_from(server, mount_device(volume)));
+  const Result<> mounted = co_await devices_.mount(volume);
   if (mounted) co_return volume.mountpoint;
   co_return fail(wrap("error while mounting volume '" + volume.mountpoint + "': failed to mount local volume",
                       mounted.error()));
 }
 
-Task<Result<>> Volumes::mount_device(Volume volume) {
-  const auto mutex = mount_mutex(volume.name);
-  const auto lock = co_await mutex->lock(loop_);
-  if (mounted_.contains(volume.name)) co_return Result<>{};
-  CO_TRYV(co_await layers_.mount_device(volume_option(volume, "device"), volume_option(volume, "type"),
-                                        volume_option(volume, "o"), volume.mountpoint));
-  mounted_.insert(volume.name);
-  co_return Result<>{};
-}
-
-std::shared_ptr<AsyncMutex> Volumes::mount_mutex(const std::string& name) {
-  std::erase_if(mount_mutexes_, [](const auto& entry) { return entry.second.expired(); });
-  auto mutex = mount_mutexes_[name].lock();
-  if (!mutex) mutex = std::make_shared<AsyncMutex>();
-  mount_mutexes_[name] = mutex;
-  return mutex;
+void Volumes::adopt_mount(const std::string& name) {
+  const auto volume = find(name);
+  if (!volume || !is_local(**volume))
+    mounted_.insert(name);
+  else if (needs_mount(**volume))
+    devices_.adopt(name);
 }
 
 Task<Result<>> Volumes::release(std::string name, std::string container_id) {
@@ -366,12 +339,7 @@ Task<Result<>> Volumes::unmount(std::string name) {
     co_return co_await driver->unmount(std::move(record));
   }
   if (!needs_mount(*volume)) co_return Result<>{};
-  const std::string mountpoint = volume->mountpoint;
-  const auto flush_timeout = server_of(*volume).empty() ? std::nullopt : std::optional(kShareFlushTimeout);
-  const auto mutex = mount_mutex(name);
-  const auto lock = co_await mutex->lock(loop_);
-  mounted_.erase(name);
-  co_return co_await layers_.unmount_device(mountpoint, flush_timeout);
+  co_return co_await devices_.unmount(*volume);
 }
 
 Result<> Volumes::forget(const std::string& name) {

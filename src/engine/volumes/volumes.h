@@ -7,8 +7,8 @@
 
 #include "base/signal.h"
 #include "engine/events.h"
+#include "engine/volumes/device_mounts.h"
 #include "engine/volumes/driver.h"
-#include "io/async_mutex.h"
 #include "io/database.h"
 #include "io/entropy.h"
 #include "io/host_files.h"
@@ -19,7 +19,6 @@
 
 namespace panal {
 
-class Shares;
 class VolumePlugins;
 
 class Volumes {
@@ -30,9 +29,9 @@ class Volumes {
         entropy_(entropy),
         db_(db),
         events_(events),
-        layers_(layers),
         files_(files),
         shares_(shares),
+        devices_(loop, layers, shares),
         dir_(std::move(dir)),
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
@@ -87,7 +86,7 @@ class Volumes {
     changed.emit(name);
   }
   // Records that a running container was found with this volume mounted.
-  void adopt_mount(const std::string& name) { mounted_.insert(name); }
+  void adopt_mount(const std::string& name);
 
   // Has the name of a volume of the "local" driver that was created or removed, or whose data may have
   // changed. It may also name other volumes. Code that writes to a volume without a lock must emit it.
@@ -102,28 +101,24 @@ class Volumes {
   Task<Result<Volume>> create_with_driver(Volume volume);
   Task<Result<std::string>> mount_with_driver(Volume volume, std::string container_id);
   Task<Result<>> remove_with_driver(Volume volume, bool force);
-  Task<Result<>> mount_device(Volume volume);
-  std::shared_ptr<AsyncMutex> mount_mutex(const std::string& name);
   bool holds_restored_data(const std::string& name) const;
   void adopt_directory(const std::string& name);
   Result<> create_directory(const Volume& volume) const;
-  void remove_empty_directory(const std::string& name) const;
 
   Loop& loop_;
   Entropy& entropy_;
   Database& db_;
   Events& events_;
-  LayerStore& layers_;
   HostFiles& files_;
   Shares& shares_;
+  DeviceMounts devices_;
   std::string dir_;
   IdMap ids_;  // the mapped root owns new volumes
   SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
   std::map<std::string, std::shared_ptr<VolumeDriver>> drivers_;  // the built-in ones
-  std::set<std::string> mounted_, locked_;
-  // For each volume that is being mounted or unmounted.
-  std::map<std::string, std::weak_ptr<AsyncMutex>> mount_mutexes_;
+  std::set<std::string> mounted_;                                 // those of other drivers than "local"
+  std::set<std::string> locked_;
 };
 
 }  // namespace panal
