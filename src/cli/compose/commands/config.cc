@@ -106,7 +106,7 @@ std::string model_lines(const Project& project) {
 
 // Returns a reference such as "docker.io/library/alpine:latest@sha256:...".
 Result<std::string> pin_image(const Context& ctx, const std::string& image) {
-  client::ImageReference name = client::split_reference(image);
+  TRY(client::ImageReference name, client::split_checked_reference(image));
   name.repository = client::qualify_repository(name.repository);
   // A reference with a digest is already pinned, so it needs no registry query.
   if (!name.digest.empty()) {
