@@ -22,7 +22,7 @@ namespace panal::cli {
 Result<> pull_image(const client::Client& client, const client::Config& config, const std::string& image,
                     const std::string& platform, bool all_tags, FILE* out, bool quiet,
                     const LayerStatusCallback& on_layer) {
-  const client::ImageReference reference = client::split_reference(image);
+  TRY(const client::ImageReference reference, client::split_checked_reference(image));
   client::PullOptions options{.repository = client::qualify_repository(reference.repository),
                               .platform = platform,
                               .auth = client::auth_header_for_image(config, reference.repository)};
@@ -40,7 +40,7 @@ Result<> pull_image(const client::Client& client, const client::Config& config, 
 
 Result<> push_image(const client::Client& client, const client::Config& config, const std::string& image,
                     const std::vector<std::string>& platforms, bool all_tags, bool quiet) {
-  const client::ImageReference name = client::split_reference(image);
+  TRY(const client::ImageReference name, client::split_checked_reference(image));
   if (!name.digest.empty()) return fail(Code::kInvalid, "cannot push a digest reference");
   if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
@@ -77,7 +77,7 @@ static std::string format_qualified_name(const client::ImageReference& name, boo
 
 Result<int> pull_images(Session& session) {
   const std::string image = session.args.positional[0];
-  const client::ImageReference name = client::split_reference(image);
+  TRY(const client::ImageReference name, client::split_checked_reference(image));
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && (!name.tag.empty() || !name.digest.empty()))
     return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
@@ -90,7 +90,7 @@ Result<int> pull_images(Session& session) {
 }
 
 Result<int> push_images(Session& session) {
-  const client::ImageReference name = client::split_reference(session.args.positional[0]);
+  TRY(const client::ImageReference name, client::split_checked_reference(session.args.positional[0]));
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
   TRYV(push_image(session.client, session.config, session.args.positional[0],

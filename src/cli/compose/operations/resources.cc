@@ -119,7 +119,9 @@ Result<EnsuredNetwork> ensure_network(const Context& ctx, const Project& project
     TRY(out.disconnected, remove_network(ctx, project, name, options));
   }
   ctx.report("Network", name, "Creating");
-  TRYV(ctx.client.networks().create(make_network_request(project, network.key, sha256_hex)));
+  TRY(const client::WriteResult created,
+      ctx.client.networks().create(make_network_request(project, network.key, sha256_hex)));
+  for (const std::string& warning : created.warnings) warn(warning);
   ctx.report("Network", name, "Created");
   return out;
 }
