@@ -10,7 +10,7 @@
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/placement_trial.h"
 #include "swarm/scheduler/schedulable_tasks.h"
-#include "swarm/scheduler/task_counts.h"
+#include "swarm/scheduler/service_loads.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
@@ -61,7 +61,7 @@ ClusterTask make_next_task(const Service& service, uint64_t slot) {
 
 class Scheduler {
  public:
-  explicit Scheduler(Draft& draft) : draft_(draft) {}
+  explicit Scheduler(Draft& draft) : draft_(draft), loads_(draft) {}
 
   // Assigns a pending task to a node, or records in its status why it has to wait.
   void schedule_task(ClusterTask task) {
@@ -96,11 +96,11 @@ class Scheduler {
     ClusterTask stopped = task;
     stopped.status.state = TaskState::kShutdown;
     draft_.put(std::move(stopped));
-    invalidate(task.service_id);
+    loads_.invalidate(task.service_id);
     cache_requirements(next);
     const Node* node = choose_node(next);
     task.next_node = node ? node->meta.id : kNoNextNode;
-    invalidate(task.service_id);
+    loads_.invalidate(task.service_id);
     draft_.put(std::move(task));
   }
 
@@ -119,7 +119,7 @@ class Scheduler {
     for (const auto& id : draft_.tasks_of(service.meta.id)) {
       const ClusterTask* task = draft_.task(id);
       if (!is_placed(*task) || !should_run(*task)) continue;
-      auto load = load_vector(service, task->node_id);
+      auto load = loads_.load_vector(service, task->node_id);
       if (candidate && load <= highest_load) continue;
       candidate = task;
       highest_load = std::move(load);
@@ -129,7 +129,8 @@ class Scheduler {
     next.node_id.clear();
     cache_requirements(next);
     const Node* target = choose_node(next);
-    if (!target || !improves_balance(service, candidate->node_id, target->meta.id)) return std::nullopt;
+    if (!target || !loads_.improves_balance(service, candidate->node_id, target->meta.id))
+      return std::nullopt;
     return TaskMove{candidate->meta.id, target->meta.id};
   }
 
@@ -148,10 +149,10 @@ class Scheduler {
     if (const auto placement = find_volume_placement(draft_, next.spec)) next.node_id = placement->node_id;
     if (task.slot == 0) next.node_id = task.node_id;
 
-    ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
+    ServiceTaskCounts& task_counts = loads_.task_counts_of(task.service_id);
     const bool is_counted = is_placed(task) && should_run(task);
     if (is_counted) task_counts.remove(task.node_id, task.slot);
-    spread_trees_.erase(task.service_id);
+    loads_.invalidate_spread_tree(task.service_id);
     cache_requirements(next);
     requirements_->no_node = {};
     const Node* node = choose_node(next);
@@ -242,18 +243,10 @@ class Scheduler {
     task.volume_warning = volumes.warning_on(node);
     found_volumes_.record(draft_, volumes);
     claim_node(task, node);
-    task_counts_of(task.service_id).add(task.node_id, task.slot);
-    if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
-      tree->second.add(task.node_id);
+    loads_.add(task);
     // The reservation changes what is free, so the cached explanation is outdated.
     if (reserves_resources(task)) requirements_->no_node = {};
     draft_.put(std::move(task));
-  }
-
-  // Drops the cached task counts of the service, after one of its tasks has changed outside assign().
-  void invalidate(const std::string& service_id) {
-    task_counts_.erase(service_id);
-    spread_trees_.erase(service_id);
   }
 
   // Makes `requirements_` describe this task. The cached results stay if its spec and ports equal those of
@@ -262,46 +255,6 @@ class Scheduler {
     if (!requirements_ || requirements_->ports != task.ports || !(requirements_->spec == task.spec))
       requirements_ =
           Requirements{task.spec, task.ports, parse_constraints(task.spec.placement.constraints), {}, {}};
-  }
-
-  // Returns the task counts that rebalancing compares, the most significant first: the service's
-  // tasks in each enclosing branch, its tasks on the node, and all tasks on the node except those of jobs.
-  std::vector<size_t> load_vector(const Service& service, const std::string& node_id) {
-    std::vector<size_t> load;
-    if (const auto* branches = branches_of(service, node_id))
-      for (const size_t* tasks : *branches) load.push_back(*tasks);
-    load.push_back(task_counts_of(service.meta.id).tasks_on(node_id));
-    load.push_back(draft_.inventory.service_task_count_on(node_id));
-    return load;
-  }
-
-  // Whether moving one of the service's tasks between the two nodes is worthwhile. It compares their load
-  // vectors level by level. A difference of at least two justifies the move. On the last level it must also
-  // be a quarter of the node's tasks, because that count fluctuates. With a difference of one, the move would
-  // only swap the counts, so the next level decides. Every accepted move reduces the sum of squares at its
-  // level, so no move is ever undone.
-  bool improves_balance(const Service& service, const std::string& from, const std::string& to) {
-    const auto source_load = load_vector(service, from), target_load = load_vector(service, to);
-    const auto* source_branches = branches_of(service, from);
-    const auto* target_branches = branches_of(service, to);
-    for (size_t i = 0; i < source_load.size(); ++i) {
-      const bool same_branch = source_branches && target_branches && i < source_branches->size() &&
-                               (*source_branches)[i] == (*target_branches)[i];
-      if (same_branch) continue;
-      const size_t threshold = i + 1 == source_load.size() ? std::max<size_t>(source_load[i] / 4, 2) : 2;
-      if (source_load[i] >= target_load[i] + threshold) return true;
-      if (source_load[i] != target_load[i] + 1) return false;
-    }
-    return false;
-  }
-
-  // Returns the task counts of the SpreadTree branches that contain the node, outermost first. Returns null
-  // if the service has no spread preferences or the node is unknown.
-  const std::vector<size_t*>* branches_of(const Service& service, const std::string& node_id) {
-    if (service.spec.task.placement.spread.empty()) return nullptr;
-    const auto& leaves = spread_tree_of(service.meta.id, service.spec.task.placement.spread).leaves();
-    const auto leaf = leaves.find(node_id);
-    return leaf == leaves.end() ? nullptr : &leaf->second.branches;
   }
 
   std::optional<std::vector<GenericResource>> select_generic_resources(const Node& node,
@@ -385,17 +338,12 @@ class Scheduler {
       return SchedulingFilter::kResources;
     if (!select_generic_resources(node, task)) return SchedulingFilter::kResources;
     if (task.spec.placement.max_replicas > 0 &&
-        task_counts_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
+        loads_.task_counts_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
             task.spec.placement.max_replicas)
       return SchedulingFilter::kMaxReplicas;
     if (!select_devices_on(node, task, reserved.devices)) return SchedulingFilter::kDevicesInUse;
     if (has_port_conflict(task, reserved)) return SchedulingFilter::kHostPorts;
     return std::nullopt;
-  }
-
-  // Returns the service's task and failure counts by node, which are computed on first use.
-  ServiceTaskCounts& task_counts_of(const std::string& service_id) {
-    return task_counts_.try_emplace(service_id, draft_, service_id).first->second;
   }
 
   // Returns the best node that passes all filters, or null.
@@ -446,7 +394,7 @@ class Scheduler {
   // service, or null. Such a node outranks all others, and the inventory has the nodes in order of their
   // load.
   const Node* choose_unused_node(const ClusterTask& task, const NodePreference& is_wanted) {
-    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
+    const ServiceTaskCounts& task_counts = loads_.task_counts_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
       if (requirements_->ineligible.contains(id) || task_counts.has_history_on(id)) continue;
       const Node* node = draft_.node(id);
@@ -461,7 +409,7 @@ class Scheduler {
 
   // Returns the best node among those that have tasks or repeated failures of the service, or null.
   const Node* choose_used_node(const ClusterTask& task, const NodePreference& is_wanted) {
-    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
+    const ServiceTaskCounts& task_counts = loads_.task_counts_of(task.service_id);
     const Node* best = nullptr;
     std::tuple<size_t, size_t, size_t, std::string> best_rank;
     task_counts.for_each_node_with_history([&](const std::string& id) {
@@ -476,22 +424,11 @@ class Scheduler {
     return best;
   }
 
-  // Returns the service's cached tree. It is rebuilt if it was made for other spread preferences than
-  // `labels`.
-  SpreadTree& spread_tree_of(const std::string& service_id, const std::vector<std::string>& labels) {
-    auto it = spread_trees_.find(service_id);
-    if (it != spread_trees_.end() && it->second.labels() != labels) it = spread_trees_.erase(it);
-    // After the erase, `it` points to the next service's tree, if there is one.
-    if (it == spread_trees_.end() || it->first != service_id)
-      it = spread_trees_.try_emplace(service_id, draft_.base, labels, task_counts_of(service_id)).first;
-    return it->second;
-  }
-
   // Ranks nodes like choose_by_load(), but compares the service's task counts in the spread branches directly
   // after the failures. A branch is a group of nodes with the same value for a placement preference.
   const Node* choose_by_spread(const ClusterTask& task, const NodePreference& is_wanted) {
-    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
-    const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);
+    const ServiceTaskCounts& task_counts = loads_.task_counts_of(task.service_id);
+    const SpreadTree& tree = loads_.spread_tree_of(task.service_id, task.spec.placement.spread);
     const SpreadTree::Leaf* best = nullptr;
     const auto is_better = [&](const std::string& id, const SpreadTree::Leaf& leaf) {
       const std::string& other = best->node->meta.id;
@@ -549,8 +486,7 @@ class Scheduler {
   };
 
   Draft& draft_;
-  std::map<std::string, ServiceTaskCounts> task_counts_;  // by service
-  std::map<std::string, SpreadTree> spread_trees_;        // by service
+  ServiceLoads loads_;
   FoundVolumeRecorder found_volumes_;
   std::optional<Requirements> requirements_;
 };
