@@ -11,6 +11,7 @@
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/spec/task_template.h"
 
 namespace panal {
 
@@ -148,6 +149,13 @@ std::vector<std::string> drain_warnings(const Store& store, const Node& node) {
     for (const std::string& volume : local_volume_names(store, task))
       affected[service->spec.name].insert(volume);
   }
+  // A single replica that waits for the node has no task there.
+  for (const LocalVolumeUse& use : node.local_volumes)
+    if (const Service* service = find_service_named(store, use.service);
+        service && !is_job(service->spec.mode) &&
+        volume_affinity(store, service->spec) != VolumeAffinity::kNone &&
+        std::ranges::count(local_volume_names(store, make_sample_task(service->spec)), use.volume) > 0)
+      affected[use.service].insert(use.volume);
   std::vector<std::string> warnings;
   for (const auto& [name, volumes] : affected)
     if (const Service* service = find_service_named(store, name))

@@ -241,6 +241,7 @@ TEST_CASE("volume affinity: a task waits for its data until a person gives up th
   f.advance(24h);
   CHECK(f.pending_error() ==
         "waiting for a, which has volume data but is down (to start without the data, drain that node)");
+  CHECK(drain_warnings(f.store, f.store.nodes.at("a")).at(0).contains("restarts on another node without it"));
   SUBCASE("the node returns") {
     f.replace_task();
     f.set_state("a", NodeState::kReady);

@@ -77,7 +77,8 @@ class SingleReplicaTest(OwnClusterCase):
         self.follow("SIGTERM", lambda: (host.stop(), self.wait_state(name, "Down"), self.check_served(), host.start()), moves=False)
         self.assertEqual(self.redis("get", "colour"), "amber")
 
-        self.update("--constraint-rm", f"node.hostname=={name}")()
+        # Without the label, it would wait for the node that has its volume.
+        self.update("--constraint-rm", f"node.hostname=={name}", "--label-add", "panal.volume-affinity=preferred")()
         self.follow("power cut", lambda: self.cluster.power_off(first))
         self.cluster.power_on(first)
         self.wait_state(name, "Ready")
