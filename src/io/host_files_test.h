@@ -18,6 +18,7 @@ class MemoryFiles final : public HostFiles {
   std::map<std::string, Entry> entries{{"", {{S_IFDIR | 0755}}}};  // by path; "" is the root
   MountedFileSystems mounted;
   std::function<void(const std::string& path)> on_probe;
+  std::string unreadable_dir;  // Listing it fails, as on a damaged disk.
 
   enum class Change { kAllocates, kOther };
   // Called before each change, which fails if this does.
@@ -29,6 +30,7 @@ class MemoryFiles final : public HostFiles {
   }
   Result<std::vector<std::string>> list_dir(const std::string& path) override {
     TRYV(find("read directory", path));
+    if (!path.empty() && path == unreadable_dir) return fail(sys_error(EIO, "read directory", path));
     std::vector<std::string> names;
     for (auto [it, end] = below(path); it != end; ++it)
       if (it->first.rfind('/') == path.size()) names.push_back(it->first.substr(path.size() + 1));
