@@ -70,7 +70,7 @@ constexpr FieldRow kFieldRows[] = {
     // Addresses are reserved for admins, because the ingress proxy routes to the subnets that it joins.
     {"Network", kFree, "Id Scope Created Internal Attachable EnableIPv4 EnableIPv6"},
     {"Network", kChecked, "Name Driver Options Labels"},
-    {"Network", kAdmin, "Ingress Pools IpamOptions Bridge Vni Borrowed ConfigOnly ConfigFrom"},
+    {"Network", kAdmin, "Ingress Pools UnusedPools IpamOptions Bridge Vni Borrowed ConfigOnly ConfigFrom"},
 
     {"Build", kFree,
      "dockerfile dockerfile_text target cache_from args labels no_cache no_cache_stages pull quiet squash "
