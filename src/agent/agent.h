@@ -48,7 +48,7 @@ class Agent {
   explicit Agent(Deps deps);
 
   void start();
-  // If `is_daemon_stopping` is set, the agent tells the leader so, and whether any tasks outlive the daemon.
+  // If `is_daemon_stopping` is set, the agent reports that, and whether any tasks outlive the daemon.
   void shutdown(bool is_daemon_stopping = false);
   Task<void> join();
 

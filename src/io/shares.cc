@@ -169,7 +169,7 @@ Task<Result<Shares::FileSystemPtr>> Shares::locate(const UserPath& path, Operati
 
   if (result && path.is_tree_)
     for (const auto& [mount_point, mount] : *walk->mounts)
-      // A probe of autofs would mount a share that nobody has asked for.
+      // A probe of autofs would mount a share that no operation needs.
       if (result && mount.type != "autofs" && mount_point.starts_with(walk->reached + "/"))
         result = co_await enter(file_system(mount), mount_point, operation);
   if (!result) co_return fail(wrap("cannot access " + path.text_, result.error()));

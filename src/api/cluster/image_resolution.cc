@@ -38,8 +38,8 @@ Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::string im
                                                    std::shared_ptr<CancelToken> cancel) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(image));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(auth_header));
-  // Nobody sees a warning here. An image that was built on a worker and never pushed has no registry in its
-  // name.
+  // No client receives a warning here. An image that was built on a worker and never pushed has no registry
+  // in its name.
   const auto workers = ref.domain == "docker.io" ? WorkerImages::kAccept : WorkerImages::kIgnore;
   CO_TRY(const DistributionInfo info, co_await look_up(deps, ref, auth, workers, cancel));
   co_return ResolvedImage{info.digest, platform_names(info.platforms)};

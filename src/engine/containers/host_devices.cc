@@ -110,6 +110,7 @@ Result<DeviceNode> resolve_cdi_node(HostFiles& files, const CdiNode& requested, 
 
 Task<Result<DeviceNumbers>> find_block_devices(Shares& shares, BlkioLimits limits) {
   std::vector<std::string> paths;
+  paths.reserve(limits.weights.size());
   for (const auto& weight : limits.weights) paths.push_back(weight.path);
   for (const auto* list : {&limits.read_bps, &limits.write_bps, &limits.read_iops, &limits.write_iops})
     for (const auto& limit : *list) paths.push_back(limit.path);

@@ -54,7 +54,7 @@ void probe_file_system(const std::string& path) {
   const char* const name = path.c_str();
   struct statfs info{};
   // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork, clang-analyzer-unix.Vfork): only system calls
-  const pid_t child = ::vfork();
+  const pid_t child = ::vfork();  // NOLINT(bugprone-unsafe-functions): only this thread waits
   if (child == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::prctl(PR_SET_NAME, "panal-probe");

@@ -43,7 +43,7 @@ std::string AffinityChecker::check_task_write(const Store& store, const ClusterT
   if (!entry || entry.mapped() == next.node_id || !has_affinity(store, next)) return {};
   const std::string departure =
       "task " + next.meta.id + " of " + next.service_name + " left its volume on node " + entry.mapped();
-  if (!may_leave(store, next, entry.mapped())) return departure + ", which nobody has given up";
+  if (!may_leave(store, next, entry.mapped())) return departure + ", which no user has given up";
   return next.volume_warning.empty() ? departure + " without a warning" : "";
 }
 
