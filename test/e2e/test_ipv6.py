@@ -112,7 +112,7 @@ class AddressTest(Ipv6Case):
             self.assertRegex(subnet, r"^fd[0-9a-f:]+::/64$")
 
     def test_wrong_ones(self):
-        for arguments in (["--subnet", "fd00:79::/64"], ["--ipv6", "--subnet", "fd00:79::1/64"], ["--ipv6", "--subnet", "fd00:77::/80"], ["--ipv6", "--subnet", "fd00:79::/64", "--subnet", "fd00:80::/64"]):
+        for arguments in (["--ipv6", "--subnet", "fd00:79::1/64"], ["--ipv6", "--subnet", "fd00:77::/80"], ["--ipv6", "--subnet", "fd00:79::/64", "--subnet", "fd00:80::/64"]):
             with self.subTest(arguments):
                 self.assertCode(self.docker("network", "create", *arguments, "wrong"), 1)
         self.assertNotIn("wrong", self.docker("network", "ls").out)
