@@ -12,8 +12,8 @@ namespace panal {
 
 // Decides by the last word of the key, because files put one setting under many prefixes.
 static bool restricts_no_traffic(const std::string& key, const std::string& value) {
-  static constexpr std::string_view kWithAnyValue[] = {
-      "mtu", "name", "container_iface_prefix", "default_bridge", "enable_ipv6", "vxlanid_list"};
+  static constexpr std::string_view kWithAnyValue[] = {"mtu", "name", "container_iface_prefix",
+                                                       "default_bridge", "enable_ipv6"};
   static const std::map<std::string, std::string> kWithDefaultValue = {
       {"host_binding_ipv4", "0.0.0.0"}, {"gateway_mode_ipv4", "nat"}, {"gateway_mode_ipv6", "nat"},
       {"macvlan_mode", "bridge"},       {"ipvlan_mode", "l2"},        {"ipvlan_flag", "bridge"}};

@@ -13,7 +13,6 @@ TEST_CASE("a harmless network option is ignored where the driver lacks it") {
   CHECK(is_ignored("bridge", kPrefix + "bridge.mtu", "1400"));
   CHECK(is_ignored("bridge", kPrefix + "bridge.enable_ipv6", "true"));
   CHECK(is_ignored("overlay", kPrefix + "bridge.name", "br-mail"));
-  CHECK(is_ignored("overlay", kPrefix + "driver.overlay.vxlanid_list", "4200"));
   CHECK(is_ignored("macvlan", kPrefix + "bridge.enable_icc", "true"));
   CHECK(is_ignored("ipvlan", "macvlan_mode", "bridge"));
   CHECK(effective_endpoint_options({{kPrefix + "driver.mtu", "1400"}}).empty());
@@ -22,6 +21,7 @@ TEST_CASE("a harmless network option is ignored where the driver lacks it") {
 TEST_CASE("a network option that the driver has is never ignored, even with an invalid value") {
   CHECK_FALSE(is_ignored("bridge", kPrefix + "bridge.name", "br-mail"));
   CHECK_FALSE(is_ignored("overlay", kPrefix + "driver.mtu", "many"));
+  CHECK_FALSE(is_ignored("overlay", kPrefix + "driver.overlay.vxlanid_list", "4200"));  // Docker applies it.
   CHECK_FALSE(is_ignored("macvlan", "macvlan_mode", "bridge"));
 }
 
