@@ -1,5 +1,8 @@
 #include "api/cluster/image_resolution.h"
 
+#include <algorithm>
+
+#include "engine/images/images.h"
 #include "node/swarm_node.h"
 #include "swarm/spec/image_platforms.h"
 
@@ -8,6 +11,16 @@ namespace panal {
 DistributionInfo describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
   const std::string& document = found.top_manifest();
   return {deps.layers.sha256(document), manifest_media_type(document), document.size(), found.platforms};
+}
+
+// Whether a user gave this name to an image on this node. It is then no copy of what a registry once had.
+static bool is_named_by_user(ApiDeps& deps, const ImageRef& ref) {
+  const auto local = deps.images.resolve(ref.familiar());
+  const auto is_of_repository = [&ref](const std::string& repo_digest) {
+    const auto pulled = parse_reference(repo_digest);
+    return pulled && pulled->familiar_name() == ref.familiar_name();
+  };
+  return local && !local->is_from_peer() && std::ranges::none_of(local->repo_digests(), is_of_repository);
 }
 
 enum class WorkerImages { kIgnore, kAccept };
@@ -22,8 +35,10 @@ static Task<Result<DistributionInfo>> look_up(ApiDeps& deps, ImageRef ref, Regis
 
   if (!on_node && workers == WorkerImages::kAccept)
     on_node = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
+  if (!on_node) co_return in_registry;
   // Only a tag can have moved since a node pulled it.
-  if (!on_node || (on_node->from_registry && ref.digest.empty())) co_return in_registry;
+  const bool is_only_here = in_registry.error().code == Code::kNotFound && is_named_by_user(deps, ref);
+  if (on_node->from_registry && ref.digest.empty() && !is_only_here) co_return in_registry;
   co_return describe_cluster_image(deps, *on_node);
 }
 
