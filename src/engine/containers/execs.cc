@@ -34,9 +34,9 @@ static Task<Result<ResolvedUser>> resolve_user_in(const ContainerHost& host, con
                         groups = c.host.group_add](HostFiles&) {
     return host.resolve_user_in_root(root, user, groups);
   };
-  UserPaths mounted = account_file_paths(c);
-  if (mounted.empty()) co_return resolve(host.files);
-  co_return co_await host.shares.access_all(std::move(mounted), resolve);
+  // A symlink in the container may lead into any of its mounts.
+  if (c.mounts.empty()) co_return resolve(host.files);
+  co_return co_await host.shares.access_all(account_file_paths(c), resolve);
 }
 
 Task<Result<ExecPtr>> Execs::create(LivePtr live, ExecConfig config, Attach attach) {

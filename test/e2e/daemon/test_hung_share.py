@@ -81,6 +81,20 @@ class HungShareTest(EngineCase):
         self.docker("start", *users).check()
         until(lambda: not hung_shares(self.host), "the problem ends")
 
+    def test_an_exec_whose_account_file_is_a_link_into_the_share_waits_alone(self):
+        share = self.enterContext(HangingShare(self.host))
+        self.start_bystanders()
+        self.create("linked", "-v", "/mnt/nas:/nas")
+        self.docker("start", "linked").check()
+        self.host.exec("linked", "sh", "-c", "cp /etc/passwd /nas/ && ln -sf /nas/passwd /etc/passwd").check()
+        until(lambda: os.path.exists(share.storage + "/passwd"), "the share has the file")
+
+        share.hang()
+        waiting = self.send("POST", "/containers/linked/exec", {"Cmd": ["true"], "User": "nobody"})
+        self.assert_the_rest_works()
+        share.resume()
+        self.assertEqual(waiting.getresponse().status, 201)
+
     def test_the_daemon_restarts_while_operations_wait_and_then_they_time_out(self):
         self.start_bystanders()
         os.makedirs(self.host.path("/mnt/silent/data"))
