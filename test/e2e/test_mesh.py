@@ -76,6 +76,7 @@ class MeshTest(_Mesh):
         self.web(replicas=1)
         for number in self.cluster.numbers:
             self.cluster.get_when_up(number, 8080)
+        for number in self.cluster.numbers:
             for address in ("127.0.0.1", self.cluster.address(number), self.cluster.address(number % 5 + 1)):
                 with self.subTest(f"node{number} asks {address}"):
                     self.assertIn("Saludos", net.get(self.cluster.host(number), address, 8080, netns="host"))
