@@ -112,7 +112,7 @@ class Agent {
   Event wake_;
 
   std::vector<Subscription> subscriptions_;    // From start() until shutdown().
-  std::optional<AgentMessage> final_message_;  // Set by shutdown() if the leader is to be told.
+  std::optional<AgentMessage> final_message_;  // Set by shutdown(), and sent to the leader.
   Scope scope_;
 };
 

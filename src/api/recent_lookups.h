@@ -1,4 +1,4 @@
-// Remembers what GET /distribution has just told clients about a tag. A client writes its service next, and
+// Remembers what GET /distribution has just returned for a tag. A client writes its service next, and
 // that request says neither that the registry has refused, nor that the digest in it is fresh.
 #pragma once
 #include <map>

@@ -1,4 +1,4 @@
-// Tests that services which share a `local` volume run on one node, or that the user is told why they do not.
+// Tests that services which share a `local` volume run on one node, or that a warning says why they do not.
 #include "model/stack.h"
 #include "swarm/scheduler/volume_warnings.h"
 #include "swarm/spec/local_volumes.h"
