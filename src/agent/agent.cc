@@ -265,7 +265,7 @@ void Agent::handle_assignments(Session& session) {
   connected_ = true;
   last_error_.clear();
   deps_.on_assignments(assignments);
-  worker_.assign(assignments.tasks);
+  worker_.assign(assignments);
   tables_.submit(assignments);
   if (deps_.volumes) on_volumes_changed();
   if (FactSource* facts = deps_.executor.facts) facts->assign(assignments);

@@ -71,6 +71,8 @@ class Executor {
   virtual Stage stage(const std::string& container_id) = 0;
   // Returns true while another task's container holds an exclusive device that this container needs.
   virtual bool is_waiting_for_devices(const std::string&) { return false; }
+  // Returns the container's mounts, with their templates expanded.
+  virtual std::vector<Mount> mounts(const std::string&) { return {}; }
   // Returns the container's ports that are published in host mode, for the task's status.
   virtual std::vector<PortConfig> host_ports(const std::string&) { return {}; }
   // Returns true if the container also listens on its published ports over IPv6. The routing mesh forwards

@@ -386,6 +386,11 @@ bool TaskExecutor::is_waiting_for_devices(const std::string& container_id) {
   return live && deps_.devices.is_waiting((*live)->record);
 }
 
+std::vector<Mount> TaskExecutor::mounts(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
+  return live ? (*live)->record.host.mounts : std::vector<Mount>();
+}
+
 std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id) {
   std::vector<PortConfig> ports;
   const auto live = deps_.containers.find(container_id);

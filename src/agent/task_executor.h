@@ -46,6 +46,7 @@ class TaskExecutor final : public Executor {
   std::map<std::string, std::string> task_containers() override;
   Stage stage(const std::string& container_id) override;
   bool is_waiting_for_devices(const std::string& container_id) override;
+  std::vector<Mount> mounts(const std::string& container_id) override;
   std::vector<PortConfig> host_ports(const std::string& container_id) override;
   uint16_t exposed_port(const std::string& container_id) override;
   bool serves_ipv6(const std::string& container_id) override;

@@ -4,10 +4,11 @@
 
 #include "agent/volumes/access.h"
 #include "base/log.h"
+#include "model/exclusive_resources.h"
 
 namespace panal {
 
-static constexpr Duration kDevicePollInterval = 200ms;
+static constexpr Duration kReleasePollInterval = 200ms;
 // A shorter wait for a volume is routine, and is not shown.
 static constexpr Duration kVolumeWaitNoticeDelay = 2s;
 
@@ -45,9 +46,15 @@ void Worker::on_volumes_changed() {
 
 // ---- Assignments
 
-void Worker::assign(const std::vector<ClusterTask>& tasks) {
+void Worker::assign(const Assignments& assignments) {
+  const std::vector<ClusterTask>& tasks = assignments.tasks;
   const auto containers = executor_.task_containers();
   assign_attachments(tasks);
+
+  tasks_with_service_.clear();
+  for (const ClusterTask& task : tasks) tasks_with_service_.insert(task.meta.id);
+  for (const auto& [task_id, service_id] : assignments.removed_service_tasks)
+    tasks_with_service_.erase(task_id);
 
   std::set<std::string> assigned;
   for (const ClusterTask& task : tasks) {
@@ -138,7 +145,11 @@ Task<void> Worker::run_task(TaskPtr local) {
 }
 
 Task<void> Worker::prepare_and_start(TaskPtr local) {
-  const auto is_cancelled = [&] { return !local->should_run || stop_.is_cancelled(); };
+  // The task of a removed service may still have the desired state "running", but its successor does not
+  // expect it to start.
+  const auto is_cancelled = [&] {
+    return !local->should_run || stop_.is_cancelled() || !tasks_with_service_.contains(local->task.meta.id);
+  };
   set_status(*local, TaskState::kAccepted, "accepted");
   if (is_cancelled()) co_return;
 
@@ -156,10 +167,16 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
     co_await wait_for_devices(local);
     if (is_cancelled()) co_return;
   }
+  if (has_removed_writer(*local)) {
+    co_await wait_for_removed_writers(local);
+    if (is_cancelled()) co_return;
+  }
   co_await wait_for_volumes(local);  // A lease may have expired while the image was pulled.
   if (is_cancelled()) co_return;
   set_status(*local, TaskState::kStarting, "starting");
+  starting_containers_.insert(local->container_id);
   const auto started = co_await executor_.start(local->container_id);
+  starting_containers_.erase(local->container_id);
   // kNotModified means that the container is already running.
   if (!started && started.error().code != Code::kNotModified)
     set_failed(*local, FailureCause::kStartFailed, "starting container failed: " + started.error().message);
@@ -171,7 +188,30 @@ Task<void> Worker::wait_for_devices(TaskPtr local) {
   set_status(*local, TaskState::kReady, "waiting for another task to release a device", /*error=*/{},
              WaitReason::kDevice);
   while (local->should_run && !stop_.is_cancelled() && executor_.is_waiting_for_devices(local->container_id))
-    (void)co_await local->changed.wait(loop_, kDevicePollInterval, &stop_);
+    (void)co_await local->changed.wait(loop_, kReleasePollInterval, &stop_);
+}
+
+Task<void> Worker::wait_for_removed_writers(TaskPtr local) {
+  set_status(
+      *local, TaskState::kReady, "prepared",
+      "waiting for the previous task to stop: its service was removed, but it still writes this task's data",
+      WaitReason::kPreviousTask);
+  while (local->should_run && !stop_.is_cancelled() && has_removed_writer(*local))
+    (void)co_await local->changed.wait(loop_, kReleasePollInterval, &stop_);
+}
+
+// A container whose task is no longer assigned counts too. It is being stopped, and the node cannot tell
+// whether its service still exists.
+bool Worker::has_removed_writer(const LocalTask& local) const {
+  const std::vector<Mount> mounts = executor_.mounts(local.container_id);
+  if (mounts.empty()) return false;
+  return std::ranges::any_of(executor_.task_containers(), [&](const auto& entry) {
+    const auto& [task_id, container_id] = entry;
+    if (tasks_with_service_.contains(task_id)) return false;
+    const bool is_active = starting_containers_.contains(container_id) ||
+                           executor_.stage(container_id) == Executor::Stage::kRunning;
+    return is_active && writes_data_of(executor_.mounts(container_id), mounts);
+  });
 }
 
 // Waits until the task's cluster volumes are usable on this node, or until the task or the agent stops. After

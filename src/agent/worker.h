@@ -1,6 +1,7 @@
 // Runs the tasks that the leader has assigned to this node and reports their statuses. Each task moves from
 // accepted to a terminal state exactly once: a container is never restarted, and one that exited while the
 // daemon was down is reported as it is. A container stays until its task is no longer assigned.
+// A task does not start while a task of a removed service can still write its data.
 #pragma once
 #include "agent/table_applier.h"
 
@@ -24,8 +25,8 @@ class Worker {
 
   Task<void> join() { co_await scope_.join(); }
 
-  // `tasks` is the complete list for this node, including the attachments of standalone containers.
-  void assign(const std::vector<ClusterTask>& tasks);
+  // The tasks are the complete list for this node, including the attachments of standalone containers.
+  void assign(const Assignments& assignments);
   // Returns the current status of every task, for a leader that may be new.
   std::vector<std::pair<std::string, TaskStatus>> statuses() const;
   // Returns the resource usage of the running tasks that are autoscaled.
@@ -57,6 +58,8 @@ class Worker {
   Task<void> run_task(TaskPtr local);
   Task<void> prepare_and_start(TaskPtr local);
   Task<void> wait_for_devices(TaskPtr local);
+  Task<void> wait_for_removed_writers(TaskPtr local);
+  bool has_removed_writer(const LocalTask& local) const;
   Task<void> wait_for_volumes(TaskPtr local);
   Task<void> wait_for_exit(TaskPtr local);
   void on_health(LocalTask& local, bool healthy, int pid);
@@ -78,6 +81,8 @@ class Worker {
   const VolumeAccess* const volumes_;
   const StatusCallback on_status_;
   std::map<std::string, TaskPtr> tasks_;
+  std::set<std::string> tasks_with_service_;       // The assigned tasks, except those of removed services.
+  std::set<std::string> starting_containers_;      // Those for which Executor::start() has not returned.
   std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
   // The first assign() removes the containers of tasks that were unassigned while the daemon was down.
   bool orphans_removed_ = false;

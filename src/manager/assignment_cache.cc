@@ -209,16 +209,18 @@ void AssignmentCache::update_dependent_routes(const Store& store, const Touched&
 }
 
 // A task on the host's network has a row only while its service has routes, which also depends on the
-// settings.
-static void add_affected_host_tasks(const Store& store, const AssignmentCache::Touched& touched,
-                                    std::set<std::string>& tasks) {
+// settings. A task with mounts has one once its service is removed.
+static void add_tasks_of_changed_services(const Store& store, const AssignmentCache::Touched& touched,
+                                          std::set<std::string>& tasks) {
   std::set<std::string> services;
   if (touched.contains(Kind::kCluster)) services = services_with_traefik_labels(store);
   if (const auto changed = touched.find(Kind::kService); changed != touched.end())
     services.insert(changed->second.begin(), changed->second.end());
   for (const std::string& service_id : services)
     for (const std::string& id : store.indexes.tasks_by_service(service_id))
-      if (is_on_host_network(store.task(id)->spec)) tasks.insert(id);
+      if (const TaskSpec& spec = store.task(id)->spec;
+          is_on_host_network(spec) || !spec.container.mounts.empty())
+        tasks.insert(id);
 }
 
 // Choosing the candidates visits all nodes, so it happens only after a write that can change them.
@@ -258,7 +260,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
       for (const auto& id : ids) update_rows(store, kind, id);
   }
   update_dependent_routes(store, touched);
-  add_affected_host_tasks(store, touched, tasks);
+  add_tasks_of_changed_services(store, touched, tasks);
   update_address_candidates(store, touched);
   // The end of an update or of an atomic deployment changes the effective options of its volumes.
   if (touched.contains(Kind::kService) || touched.contains(Kind::kStack))

@@ -76,6 +76,26 @@ TEST_CASE("the floating address has eight candidates, which follow the nodes") {
   CHECK(ranks_after(Kind::kCluster, "") == "-----------");
 }
 
+TEST_CASE("a node learns of the removal of a service with mounts before the orchestrator acts on it") {
+  Cluster c;
+  c.add_node("a");
+  ServiceSpec spec = c.make_spec("db", 1);
+  spec.task.container.mounts.emplace_back().type = "tmpfs";
+  const std::string id = c.add_service(spec);
+  c.settle();
+  AssignmentCache cache;
+  cache.rebuild(c.store);
+  AssignmentCache::Cursor cursor{"a"};
+  AssignmentView view("a");
+  REQUIRE(view.apply(*cache.next_update(cursor, c.store.index)).has_value());
+  CHECK(view.current().removed_service_tasks.empty());
+
+  c.remove(Kind::kService, id);
+  cache.update(c.store, {{Kind::kService, {id}}});
+  REQUIRE(view.apply(cache.next_update(cursor, c.store.index).value()).has_value());
+  CHECK(view.current().removed_service_tasks.at(0).first == view.current().tasks.at(0).meta.id);
+}
+
 TEST_CASE("a demoted node is listed as a manager until it leaves the Raft group") {
   Cluster c = make_web_cluster();
   Node last = c.store.nodes.at("a");

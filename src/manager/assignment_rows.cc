@@ -81,6 +81,8 @@ static void add_rows(const Store& store, const ClusterTask& t, RowsByKey& rows) 
     trimmed.restarts.clear();
     trimmed.meta = Meta{.id = t.meta.id};
     rows[{"node/" + t.node_id, "task/" + t.meta.id}] = encode_json(trimmed);
+    if (!t.spec.container.mounts.empty() && !store.service(t.service_id))
+      rows[{"node/" + t.node_id, "removed-service-task/" + t.meta.id}] = encode_json(t.service_id);
   }
   if (!has_endpoint(t)) return;
   const Node* node = store.node(t.node_id);

@@ -90,6 +90,7 @@ void AssignmentView::drop_scope(const std::string& scope) {
   if (scope == kHttpIngressScope) current_.http.reset();
   if (scope_kind == "node") {
     current_.tasks.clear();
+    current_.removed_service_tasks.clear();
     current_.volumes.clear();
     current_.floating_address.reset();
     current_.role = NodeRole::kWorker;
@@ -134,6 +135,8 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
     return {};
   }
   if (kind == "task") return apply_json(current_.tasks, id, json);
+  if (kind == "removed-service-task")
+    return apply_value<std::string>(current_.removed_service_tasks, id, json);
   if (kind == "volume") return apply_json(current_.volumes, id, json);
   if (kind == "volume-name") return apply_value<std::string>(current_.volume_names, id, json);
   if (kind == "mesh-node") return apply_value<MeshNodeInfo>(current_.mesh_nodes, id, json);

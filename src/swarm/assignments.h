@@ -62,6 +62,8 @@ struct MeshRow {
 struct Assignments {
   uint64_t index = 0;
   std::vector<ClusterTask> tasks;
+  // The task ID and service ID of each task that has mounts and whose service has been removed.
+  std::vector<std::pair<std::string, std::string>> removed_service_tasks;
   std::vector<SecretObject> secrets, configs;
   std::vector<NetworkTable> networks;
   std::vector<ClusterVolume> volumes;  // those in which the node has a role; see role_of()
