@@ -66,6 +66,11 @@ bool is_daemon_response(const Error& error) {
          });
 }
 
+bool is_refusal(const Error& error) {
+  return is_daemon_response(error) &&
+         (error.code == Code::kNotFound || error.code == Code::kUnsupported || error.code == Code::kInvalid);
+}
+
 std::string extract_error_message(const std::string& body) {
   const auto json = parse_json(body);
   const std::string message = json ? string_at(*json, {"message"}) : "";

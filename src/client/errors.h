@@ -21,6 +21,9 @@ inline constexpr ErrorReason kCommandNotExecutable{"command not executable"};
 // Reports whether the daemon sent the error, as opposed to a failure of the connection or of the client.
 // `run` chooses its exit code accordingly.
 bool is_daemon_response(const Error& error);
+// Reports whether the daemon, or a proxy in front of it, lacks the route or the object, or denies the
+// request.
+bool is_refusal(const Error& error);
 
 // Returns the "message" field of an error response, or the whole body if it has none.
 std::string extract_error_message(const std::string& body);

@@ -26,7 +26,20 @@ static DeploymentInfo decode_deployment(const Json& json) {
   out.has_displaced = bool_at(json, {"HasDisplaced"});
   out.running_job = string_at(json, {"RunningJob"});
   out.progress = string_map_at(json, {"Progress"});
+  from_name(string_at(json, {"Result"}), out.result);
+  out.undo_error = string_at(json, {"UndoError"});
+  out.pending = strings_at(json, {"Pending"});
+  out.version = string_at(json, {"Version"});
   return out;
+}
+
+static QueuePlace decode_queue_place(const Json& json) {
+  return {.id = string_at(json, {"ID"}),
+          .ahead = static_cast<uint64_t>(int_at(json, {"Ahead"})),
+          .predecessor = string_at(json, {"After"}),
+          .first_user = string_at(json, {"FirstUser"}),
+          .first_since = parse_rfc3339(string_at(json, {"FirstSince"})).value_or(WallTime{}),
+          .may_cancel = bool_at(json, {"MayCancel"})};
 }
 
 StackApi::StackApi(const Client& client, const std::string& stack)
@@ -55,6 +68,19 @@ Result<JsonArray> StackApi::specs(const std::string& revision) const {
   return array_at(json, {"Specs"});
 }
 
+Result<std::map<std::string, std::vector<StepDependency>>> StackApi::dependencies(
+    const std::string& revision) const {
+  TRY(const Json json, client_.get(path_ + "/revisions/" + url_encode(revision)));
+  std::map<std::string, std::vector<StepDependency>> out;
+  for (const auto& [service, list] : object_at(json, {"DependsOn"}))
+    for (const Json& entry : array_at(list, {}))
+      out[service].push_back({.service = string_at(entry, {"Service"}),
+                              .must_complete = bool_at(entry, {"Completed"}),
+                              .is_optional = bool_at(entry, {"Optional"}),
+                              .is_order_only = bool_at(entry, {"Started"})});
+  return out;
+}
+
 Result<Json> StackApi::differences(const std::string& from, const std::string& to) const {
   TRY(const Json json, client_.get(path_ + "/revisions/" + url_encode(to) + "?compare=" + url_encode(from)));
   return object_at(json, {"Differences"});
@@ -67,23 +93,47 @@ Result<JsonArray> StackApi::preview(const JsonArray& steps) const {
   return array_at(json, {});
 }
 
-Result<StackApi::Rollback> StackApi::roll_back(const std::string& revision, Mode mode) const {
-  const std::string query = "?revision=" + url_encode(revision) + (mode == Mode::kDryRun ? "&dry-run=1" : "");
+Result<StackApi::Rollback> StackApi::roll_back(const RollbackRequest& request, Mode mode) const {
+  std::string query =
+      "?revision=" + url_encode(request.revision) + (mode == Mode::kDryRun ? "&dry-run=1" : "&follow=1");
+  if (!request.ticket.empty()) query += "&ticket=" + url_encode(request.ticket);
+  if (request.is_awaited) query += "&wait=1";
+  if (request.timeout.count() > 0) query += "&timeout=" + std::to_string(request.timeout.count());
   TRY(const Json json, require_history(client_.post(path_ + "/rollback" + query)));
-  return Rollback{static_cast<uint64_t>(int_at(json, {"Revision"})), array_at(json, {"Services"}),
-                  strings_at(json, {"Content"}), strings_at(json, {"Warnings"})};
+  return Rollback{.revision = static_cast<uint64_t>(int_at(json, {"Revision"})),
+                  .services = array_at(json, {"Services"}),
+                  .content = strings_at(json, {"Content"}),
+                  .warnings = strings_at(json, {"Warnings"}),
+                  .id = string_at(json, {"ID"}),
+                  .is_deployment = bool_at(json, {"IsDeployment"})};
+}
+
+Result<std::optional<QueuePlace>> StackApi::join_queue() const {
+  const auto json = client_.post(path_ + "/queue");
+  if (json) return decode_queue_place(*json);
+  if (is_refusal(json.error())) return std::nullopt;
+  return fail(json.error());
+}
+
+Result<QueuePlace> StackApi::find_place(const std::string& id) const {
+  TRY(const Json json, client_.get(path_ + "/queue/" + url_encode(id)));
+  return decode_queue_place(json);
+}
+
+Result<> StackApi::leave_queue(const std::string& id) const {
+  return client_.remove(path_ + "/queue/" + url_encode(id));
+}
+
+Result<DeploymentInfo> StackApi::deployment(const std::string& id, const std::string& after) const {
+  const std::string query = after.empty() ? "" : "?after=" + url_encode(after);
+  TRY(const Json json, client_.get(path_ + "/deployments/" + url_encode(id) + query));
+  return decode_deployment(json);
 }
 
 Result<std::optional<std::vector<DeploymentInfo>>> StackApi::deployments() const {
   const auto json = client_.get(path_ + "/deployments");
-  if (!json) {
-    // A proxy in front of the socket may deny the routes that Docker lacks.
-    const Code code = json.error().code;
-    if (is_daemon_response(json.error()) &&
-        (code == Code::kNotFound || code == Code::kUnsupported || code == Code::kInvalid))
-      return std::nullopt;
-    return fail(json.error());
-  }
+  if (!json && is_refusal(json.error())) return std::nullopt;
+  if (!json) return fail(json.error());
   std::vector<DeploymentInfo> list;
   for (const Json& entry : array_at(*json, {})) list.push_back(decode_deployment(entry));
   return list;
@@ -103,6 +153,16 @@ Result<std::string> StackApi::cancel(const std::string& id, bool force) const {
   if (!json.error().is(kUnknownRoute)) return fail(json.error());
   return fail(Code::kUnsupported,
               "the daemon cannot cancel deployments: that requires Panal 0.14.0 or later");
+}
+
+Result<> StackApi::acknowledge(const std::string& id, Acknowledgment acknowledgment) const {
+  const bool is_received = acknowledgment == Acknowledgment::kReceived;
+  const auto json =
+      client_.post(path_ + "/dismiss?id=" + url_encode(id) + (is_received ? "&received=1" : ""));
+  if (json) return {};
+  if (!json.error().is(kUnknownRoute)) return fail(json.error());
+  return fail(Code::kUnsupported,
+              "the daemon keeps no results of deployments: that requires Panal 0.18.0 or later");
 }
 
 Result<bool> StackApi::begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const {

@@ -17,6 +17,18 @@ struct DeploymentInfo : StackDeployment {
   bool has_displaced = false;  // It has removed the services that had to go first.
   std::string running_job = {};
   std::map<std::string, std::string> progress = {};  // a phrase for each service
+  std::vector<std::string> pending = {};  // the services that need more than the rest of their monitor period
+  std::string version = {};
+  uint64_t write_count = 0;  // of services, which only the client that has sent them knows
+};
+
+struct QueuePlace {
+  std::string id;
+  uint64_t ahead = 0;       // the number of deployments that come first
+  std::string predecessor;  // the ID of the last deployment, once none is ahead
+  std::string first_user;   // This and the time are those of the first one ahead.
+  WallTime first_since;
+  bool may_cancel = false;  // This user may cancel that one.
 };
 
 struct StackHistoryInfo {
@@ -32,6 +44,8 @@ class StackApi {
   Result<StackHistoryInfo> history() const;
   // Returns the specs of the revision's services, with the names of their networks.
   Result<JsonArray> specs(const std::string& revision) const;
+  // Returns what the revision's services depend on, by name. A daemon before 0.18.0 returns none.
+  Result<std::map<std::string, std::vector<StepDependency>>> dependencies(const std::string& revision) const;
   // Returns the names of the "Services" and of the "Content" that differ. An older daemon returns none.
   Result<Json> differences(const std::string& from, const std::string& to) const;
   // Returns a result for each step. Fails with kUnknownRoute if the daemon cannot try them.
@@ -42,10 +56,25 @@ class StackApi {
     uint64_t revision = 0;
     JsonArray services;
     std::vector<std::string> content, warnings;  // the secrets and configs that get an earlier version
+    std::string id;              // of the deployment that carries it out; empty if none has begun
+    bool is_deployment = false;  // Otherwise, it is the single change of a release before 0.18.0.
   };
-  // An empty `revision` selects the previous one.
-  Result<Rollback> roll_back(const std::string& revision, Mode mode) const;
+  struct RollbackRequest {
+    std::string revision = {};  // empty: the previous release
+    std::string ticket = {};
+    bool is_awaited = false;
+    std::chrono::seconds timeout = {};
+  };
+  Result<Rollback> roll_back(const RollbackRequest& request, Mode mode) const;
 
+  // Returns nullopt if the swarm has no queue.
+  Result<std::optional<QueuePlace>> join_queue() const;
+  // Waits a moment unless the place has the turn. Fails with kNotFound once it is lost.
+  Result<QueuePlace> find_place(const std::string& id) const;
+  Result<> leave_queue(const std::string& id) const;
+
+  // Waits a moment while the deployment has the version `after`. A daemon before 0.18.0 lacks the route.
+  Result<DeploymentInfo> deployment(const std::string& id, const std::string& after) const;
   // Returns the last deployments, oldest first, or nullopt if the swarm takes only single writes.
   Result<std::optional<std::vector<DeploymentInfo>>> deployments() const;
   struct Accepted {
@@ -56,6 +85,8 @@ class StackApi {
   Result<Accepted> deploy(const JsonObject& request, Mode mode) const;
   // An empty `id` selects the active deployment. Returns its ID.
   Result<std::string> cancel(const std::string& id, bool force) const;
+  // An empty `id` selects the last deployment.
+  Result<> acknowledge(const std::string& id, Acknowledgment acknowledgment) const;
 
   // These two are for a swarm that takes only single writes.
   // Returns whether the swarm will remove the services with the IDs `pruned` if the deployment succeeds.

@@ -5,18 +5,22 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/terminal_text.h"
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/interrupts.h"
 #include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/polling.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/list.h"
+#include "cli/service/progress.h"
 #include "cli/stack/export.h"
 #include "cli/stack/revisions.h"
 #include "cli/stack/wait.h"
@@ -29,8 +33,6 @@ namespace panal::cli {
 
 namespace {
 
-void print_stack_warning(const std::string& text) { print_error("WARNING: " + text); }
-
 // `stack deploy` and `stack config` load Compose files by the rules of `docker stack deploy`.
 compose::LoadOptions stack_load_options(const Args& args) {
   compose::LoadOptions options = compose::default_load_options();
@@ -42,12 +44,13 @@ compose::LoadOptions stack_load_options(const Args& args) {
 }
 
 Result<compose::DeployOptions> stack_deploy_options(const Args& args) {
-  compose::DeployOptions options{
-      .prune = args.get_bool("prune"),
-      .images = {.force_build = args.get_bool("build"), .quiet_build = args.get_bool("quiet")},
-      .send_credentials = args.get_bool("with-registry-auth"),
-      .shows_progress = !args.get_bool("quiet"),
-      .warn = print_stack_warning};
+  TRY(compose::DeployOptions options, stack_wait_options(args));
+  if (args.has("timeout") && !args.get_bool("wait") && !args.get_bool("atomic"))
+    return fail(Code::kInvalid, "--timeout requires --wait or --atomic");
+  options.steps.prune = args.get_bool("prune");
+  options.images = {.force_build = args.get_bool("build"), .quiet_build = args.get_bool("quiet")};
+  options.send_credentials = args.get_bool("with-registry-auth");
+  if (args.get_bool("wait")) options.wait = compose::WaitMode::kStack;
   const bool detaches = args.has("detach") && args.get_bool("detach") && !args.get_bool("wait");
   if (args.get_bool("atomic"))
     options.atomic = detaches ? compose::Atomic::kDetached : compose::Atomic::kAwaited;
@@ -85,6 +88,24 @@ Result<int> preview_stack(const compose::Context& ctx, const compose::Project& p
   return 0;
 }
 
+// Waits for each service of the file in turn, as the Docker CLI does. Returns the highest exit code.
+Result<int> wait_as_docker_does(const Session& session, const compose::Project& project) {
+  // To the daemon, a listing without the status marks the start of a deployment.
+  TRY(const auto services, session.client.services().list_with_status(compose::stack_filter(project.name)));
+  std::set<std::string> deployed;
+  for (const YamlEntry& service : project.section("services").entries)
+    deployed.insert(compose::scoped_name(project.name, service.key));
+  int exit_code = 0;
+  for (const client::ServiceInfo& service : services) {
+    if (!deployed.contains(service.name)) continue;
+    const auto result =
+        wait_for_service(session.client, service.id, {.quiet = session.args.get_bool("quiet")});
+    if (!result) print_error(service.name + ": " + result.error().message);
+    exit_code = std::max(exit_code, result.value_or(1));
+  }
+  return exit_code;
+}
+
 Result<int> deploy_stack(Session& session) {
   const std::string& stack = session.args.positional[0];
   if (trim(stack).empty()) return fail(Code::kInvalid, "invalid stack name: \"" + stack + "\"");
@@ -96,39 +117,34 @@ Result<int> deploy_stack(Session& session) {
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const Args& args = session.args;
   if (args.get_bool("dry-run")) return preview_stack(ctx, project, options);
-  TRY(const int code, compose::deploy_stack(ctx, project, options));
-  const bool is_quiet = args.get_bool("quiet");
-  // Another service of the stack may still show the result of an earlier deployment.
-  std::set<std::string> deployed;
-  for (const YamlEntry& service : project.section("services").entries)
-    deployed.insert(compose::scoped_name(stack, service.key));
-  if (code != 0 && options.atomic != compose::Atomic::kNo) {
-    const WaitPolicy policy{.rules = WaitRules::kStrict, .expects_rollback = true};
-    TRY(const int restored, wait_for_stack(session.client, stack, {.quiet = is_quiet, .policy = policy},
-                                           options.prune ? nullptr : &deployed));
-    return restored == 0 ? code : 1;
-  }
-  // --detach is true by default, so either --detach=false or --wait makes the command wait.
-  if (code != 0 || (args.get_bool("detach") && !args.get_bool("wait"))) return code;
-  ServiceWaitOptions wait{.quiet = is_quiet};
-  if (args.get_bool("wait")) wait.policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing};
-  return wait_for_stack(session.client, stack, wait, &deployed);
+  TRY(const int code,
+      compose::run_interruptibly(stack, options,
+                                 std::bind_front(compose::deploy_stack, std::cref(ctx), std::cref(project))));
+  // --detach is true by default.
+  if (code != 0 || args.get_bool("detach") || args.get_bool("wait") || args.get_bool("atomic")) return code;
+  return wait_as_docker_does(session, project);
 }
 
 Result<int> cancel_stack_deployment(Session& session) {
   const std::string& stack = session.args.positional[0];
   const client::StackApi api(session.client, stack);
+  const compose::DeployOptions options{.warn = print_stack_warning, .report_undo = print_escaped_line};
   TRY(const std::string id, api.cancel(/*id=*/"", session.args.get_bool("force")));
-  TRY(const client::DeploymentInfo outcome, compose::follow_deployment(api, id, nullptr));
-  if (outcome.state == DeploymentState::kStopped) {
-    print_escaped_line("The deployment has stopped. The services that it has written keep their new specs.");
-    return 0;
-  }
-  if (outcome.failure.message.empty()) return fail(Code::kConflict, "the deployment had already ended");
-  const Result<> undone =
-      compose::report_atomic_outcome(session.client, stack, outcome, {}, {.warn = print_stack_warning});
-  if (outcome.state != DeploymentState::kRolledBack) return fail(undone.error());
-  print_escaped_line(undone.error().message);
+  TRY(const auto deployment, compose::poll_deployment(api, id, options, &StackDeployment::is_open));
+  if (deployment.failure.message.empty()) return fail(Code::kConflict, "the deployment had already ended");
+  for (const std::string& warning : deployment.warnings) options.warn(escape_control_characters(warning));
+  const auto outcome = compose::report_outcome(session.client, stack, deployment, {}, options);
+  // The failure is what the user has asked for, unless an undo fails too.
+  if (outcome) return 0;
+  if (deployment.is_atomic()) return fail(outcome.error());
+  print_escaped_line("The deployment has stopped. The services that it has written keep their new specs.");
+  return 0;
+}
+
+Result<int> dismiss_stack_deployment(Session& session) {
+  const std::string& stack = session.args.positional[0];
+  TRYV(client::StackApi(session.client, stack).acknowledge(/*id=*/"", Acknowledgment::kDismissed));
+  print_escaped_line(stack);
   return 0;
 }
 
@@ -166,6 +182,8 @@ constexpr Flag kDeploy[] = {
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
     {"resolve-image", 0, FlagType::kString,
      "When to pin images to their current registry digests: always, changed or never", "always"},
+    {"timeout", 0, FlagType::kDuration,
+     "Fail the deployment if it has not succeeded within this time; needs --wait or --atomic"},
     {"wait", 0, FlagType::kBool,
      "Wait for the result, and exit with 0 on success, 1 on failure or 2 after an automatic rollback"},
     {"with-registry-auth", 0, FlagType::kBool,
@@ -186,6 +204,7 @@ constexpr Flag kStackRollback[] = {
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to run"},
     {"dry-run", 0, FlagType::kBool, "Check the rollback and show what would change, but change nothing"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
+    {"timeout", 0, FlagType::kDuration, "Fail the rollback if it has not succeeded within this time"},
 };
 constexpr Flag kStackCancel[] = {
     {"force", 'f', FlagType::kBool, "Roll back even if that interrupts a running job"}};
@@ -264,6 +283,12 @@ CommandTable stack_commands() {
        "Stop the deployment in progress, and undo it if it is atomic",
        {kStackCancel},
        cancel_stack_deployment},
+      {"stack dismiss",
+       "",
+       "STACK",
+       "Stop reporting the last deployment of a stack as a problem",
+       {},
+       dismiss_stack_deployment},
       {"stack config",
        "",
        "",

@@ -4,6 +4,7 @@
 
 #include "cli/compose/swarm/deployer.h"
 #include "cli/compose/swarm/removal.h"
+#include "client/stacks.h"
 #include "client/swarm.h"
 #include "compose/print/print.h"
 #include "compose/stack/export.h"
@@ -29,6 +30,15 @@ static Result<compose::DeployedStack> read_deployed_stack(const client::Client& 
     TRY(const auto objects, api.list());
     for (const client::SecretInfo& object : objects) stack.secret_names[object.id] = object.name;
   }
+
+  const client::StackApi api(client, name);
+  const auto history = api.history();
+  // Docker and the first releases keep no revisions.
+  if (!history && history.error().code != Code::kUnsupported && !client::is_refusal(history.error()))
+    return fail(history.error());
+  if (history && !history->revisions.empty()) {
+    TRY(stack.dependencies, api.dependencies(std::to_string(history->revisions.back().number)));
+  }
   return stack;
 }
 
@@ -42,7 +52,8 @@ static Result<compose::Plan> check_export(const compose::Context& ctx, const std
       }));
   const auto ignore = [](const std::string&) {};
   TRY(compose::Plan plan,
-      compose::preview_deployment(ctx, project, {.prune = true, .warn = ignore, .warn_about_image = ignore}));
+      compose::preview_deployment(ctx, project,
+                                  {.steps = {.prune = true}, .warn = ignore, .warn_about_image = ignore}));
   // Every deployment runs a job again, and the user may lack the rights for this one.
   std::erase_if(plan, [](const compose::PlannedChange& change) {
     using enum compose::PlannedChange::Action;

@@ -2,10 +2,10 @@
 
 #include <fmt/core.h>
 
-#include <set>
-
 #include "base/terminal_text.h"
+#include "cli/compose/swarm/interrupts.h"
 #include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/rollback.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/stack/wait.h"
@@ -38,6 +38,7 @@ static void print_last_deployment(const client::StackHistoryInfo& history, const
   print_escaped_line(fmt::format("The last {}deployment has failed: {}", last.is_atomic() ? "atomic " : "",
                                  last.failure.message));
   for (const std::string& line : compose::format_failure_output(last.failure)) print_escaped_line(line);
+  if (!last.undo_error.empty()) print_escaped_line("Its undo has failed: " + last.undo_error);
 }
 
 Result<int> list_revisions(Session& session) {
@@ -99,39 +100,40 @@ Result<int> diff_stack(Session& session) {
 
 // ---- stack rollback
 
-Result<int> roll_back_stack(Session& session) {
-  const Args& args = session.args;
-  const std::string& stack = args.positional[0];
-  const bool is_dry_run = args.get_bool("dry-run");
-  // The default target may change during a wait, so such a rollback is refused instead.
-  if (!is_dry_run && args.positional.size() > 1)
-    TRYV(compose::wait_for_turn(session.client, stack, compose::print_line));
-  TRY(const auto rollback,
-      client::StackApi(session.client, stack)
-          .roll_back(args.positional.size() > 1 ? args.positional[1] : "",
-                     is_dry_run ? client::StackApi::Mode::kDryRun : client::StackApi::Mode::kApply));
+static void print_rollback(const std::string& stack, std::string_view verb,
+                           const client::StackApi::Rollback& rollback) {
   const compose::Plan plan = compose::read_rollback(rollback);
   if (plan.empty()) {
     print_escaped_line(fmt::format("The stack {} already equals revision {}.", stack, rollback.revision));
+  } else {
+    print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack, verb, rollback.revision));
+    print_plan(plan);
+    print_escaped_line(
+        fmt::format("A rollback runs no job{} and does not touch volume data. It stays as the later "
+                    "revisions have left it.",
+                    rollback.is_deployment ? " or one-time command," : ""));
+    std::fflush(stdout);
+    for (const std::string& warning : rollback.warnings)
+      print_stack_warning(escape_control_characters(warning));
+  }
+}
+
+Result<int> roll_back_stack(Session& session) {
+  const Args& args = session.args;
+  const std::string& stack = args.positional[0];
+  const std::string revision = args.positional.size() > 1 ? args.positional[1] : "";
+  TRY(compose::DeployOptions options, stack_wait_options(args));
+  if (args.get_bool("dry-run")) {
+    TRY(const auto rollback,
+        client::StackApi(session.client, stack).roll_back({revision}, client::StackApi::Mode::kDryRun));
+    print_rollback(stack, "would return", rollback);
     return 0;
   }
-
-  std::set<std::string> names;
-  for (const Json& service : rollback.services) names.insert(string_at(service, {"Name"}));
-  print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack,
-                                 is_dry_run ? "would return" : "returns", rollback.revision));
-  print_plan(plan);
-  print_escaped_line(
-      "A rollback runs no job and does not touch volume data. It stays as the later revisions have left it.");
-  std::fflush(stdout);
-  for (const std::string& warning : rollback.warnings)
-    print_error("WARNING: " + escape_control_characters(warning));
-  if (is_dry_run || args.get_bool("detach")) return 0;
-  return wait_for_stack(
-      session.client, stack,
-      {.quiet = args.get_bool("quiet"),
-       .policy = {.rules = WaitRules::kStrict, .goal = WaitGoal::kServing, .expects_rollback = true}},
-      &names);
+  if (!args.get_bool("detach")) options.wait = compose::WaitMode::kStack;
+  return compose::run_interruptibly(stack, options, [&](const compose::DeployOptions& interruptible) {
+    return compose::roll_back_stack(session.client, stack, revision, interruptible,
+                                    std::bind_front(print_rollback, stack, "returns"));
+  });
 }
 
 }  // namespace panal::cli

@@ -1,14 +1,11 @@
-// The wait of `stack deploy` and `stack rollback`.
+// The options with which `stack deploy` and `stack rollback` wait.
 #pragma once
-#include <set>
-
-#include "cli/service/progress.h"
+#include "cli/compose/swarm/options.h"
 
 namespace panal::cli {
 
-// Returns the highest exit code of the services. If `names` is set, it waits only for those. With
-// WaitRules::kDocker, it shows each service in turn, as the Docker CLI does.
-Result<int> wait_for_stack(const client::Client& client, const std::string& stack,
-                           const ServiceWaitOptions& options, const std::set<std::string>* names = nullptr);
+void print_stack_warning(const std::string& text);
+// Returns options with the values of --quiet and --timeout.
+Result<compose::DeployOptions> stack_wait_options(const Args& args);
 
 }  // namespace panal::cli

@@ -6,7 +6,10 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/outcome.h"
 #include "cli/compose/swarm/removal.h"
+#include "cli/compose/swarm/rollback.h"
+#include "cli/service/progress.h"
 #include "cli/stack/export.h"
 #include "cli/ui/http/proxy.h"
 #include "client/stacks.h"
@@ -53,6 +56,7 @@ JsonObject diagnostic_json(const Error& error) {
   if (diagnostic.line) out["column"] = diagnostic.column;
   // The loader returns kForbidden if the uploaded file refers to other files, which the web UI cannot read.
   if (error.code == Code::kForbidden) out["needs_files"] = true;
+  if (error.is(compose::kUpdateRolledBack)) out["undone"] = true;
   return out;
 }
 
@@ -87,8 +91,9 @@ std::string preview_stack(const compose::Context& ctx, const StackRequest& stack
   const auto project = compose::load_upload(stack_request.upload);
   if (project)
     for (const std::string& warning : project->warnings) warn(warning);
-  const auto plan = project ? compose::preview_deployment(ctx, *project, {.prune = true, .warn = warn})
-                            : Result<compose::Plan>(fail(project.error()));
+  const auto plan = project
+                        ? compose::preview_deployment(ctx, *project, {.steps = {.prune = true}, .warn = warn})
+                        : Result<compose::Plan>(fail(project.error()));
   if (plan)
     out["plan"] = compose::plan_json(*plan);
   else
@@ -109,27 +114,63 @@ Result<compose::Plan> diff_revision(const client::StackApi& stack, const std::st
   return compose::diff_revisions(stack, before, revision);
 }
 
-constexpr std::string_view kRevisionRoutes[] = {"/stacks/diff", "/stacks/preview-rollback",
-                                                "/stacks/rollback"};
-
-// Returns the response to one of kRevisionRoutes, which has a "plan".
+// Returns the response to POST /stacks/diff or /stacks/preview-rollback, which has a "plan".
 Result<std::string> serve_revision(const client::Client& client, const std::string& path,
                                    const StackRequest& request) {
-  using enum client::StackApi::Mode;
   const client::StackApi stack(client, request.upload.stack);
   if (path == "/stacks/diff") {
     TRY(const compose::Plan plan, diff_revision(stack, request.revision));
     return dump(JsonObject{{"plan", compose::plan_json(plan)}}) + "\n";
   }
-  TRY(const auto rollback, stack.roll_back(request.revision, path == "/stacks/rollback" ? kApply : kDryRun));
+  TRY(const auto rollback, stack.roll_back({request.revision}, client::StackApi::Mode::kDryRun));
   return dump(JsonObject{{"plan", compose::plan_json(compose::read_rollback(rollback))},
                          {"warnings", to_json(rollback.warnings)}}) +
          "\n";
 }
 
+Result<int> deploy_upload(const compose::Context& ctx, const StackRequest& request,
+                          compose::DeployOptions options) {
+  TRY(const compose::Project project, compose::load_upload(request.upload));
+  options.steps.prune = request.prune;
+  options.atomic = compose::Atomic::kIfLeaderWrites;
+  options.send_credentials = request.with_registry_auth;
+  options.read = [](const std::string& path) -> Result<std::string> {
+    return fail(
+        Code::kForbidden,
+        path + ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
+  };
+  return compose::deploy_stack(ctx, project, options);
+}
+
+Result<int> restore_revision(const compose::Context& ctx, const StackRequest& request,
+                             const compose::DeployOptions& options) {
+  return compose::roll_back_stack(ctx.client, request.upload.stack, request.revision, options,
+                                  [&options](const client::StackApi::Rollback& rollback) {
+                                    for (const std::string& warning : rollback.warnings)
+                                      options.warn(warning);
+                                  });
+}
+
+// Runs the operation of a route that streams its progress.
+Result<> change_stack(const compose::Context& ctx, const std::string& path, const StackRequest& request,
+                      compose::DeployOptions options) {
+  if (path == "/stacks/remove") {
+    TRYV(compose::remove_stack(ctx.client, request.upload.stack, options.report, options.warn));
+    return {};
+  }
+  std::string undo = "the swarm has rolled back a service";
+  options.report_undo = [&undo](const std::string& reason) { undo = reason; };
+  TRY(const int code, path == "/stacks/deploy" ? deploy_upload(ctx, request, options)
+                                               : restore_revision(ctx, request, options));
+  if (code == kRolledBackExitCode) return fail(Code::kConflict, compose::kUpdateRolledBack, undo);
+  return code == 0 ? Result<>{} : fail(Code::kConflict, "some services do not work");
+}
+
+constexpr std::string_view kStreamingRoutes[] = {"/stacks/deploy", "/stacks/rollback", "/stacks/remove"};
+
 }  // namespace
 
-// One deployment or removal. Its worker thread emits lines, and the event loop sends them.
+// One deployment, rollback or removal. Its worker thread emits lines, and the event loop sends them.
 struct StackHandler::Operation {
   explicit Operation(AsioLoop& loop) : loop(loop) {}
   void emit(const char* kind, Json value) {
@@ -182,11 +223,11 @@ Task<Result<>> StackHandler::stream_operation(HttpExchange& http, Work work) {
 
 Task<Result<>> StackHandler::route(HttpExchange& http) {
   const HttpRequest& request = http.request();
-  const bool is_preview = request.path == "/stacks/look", is_removal = request.path == "/stacks/remove";
-  const bool is_about_revision = std::ranges::count(kRevisionRoutes, request.path) > 0;
+  const bool is_preview = request.path == "/stacks/look";
+  const bool is_about_revision = request.path == "/stacks/diff" || request.path == "/stacks/preview-rollback";
   const bool is_export = request.path == "/stacks/export";
-  if (request.method != "POST" ||
-      !(is_preview || is_removal || is_about_revision || is_export || request.path == "/stacks/deploy"))
+  if (request.method != "POST" || !(is_preview || is_about_revision || is_export ||
+                                    std::ranges::count(kStreamingRoutes, request.path) > 0))
     co_return fail(Code::kNotFound, "page not found");
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const StackRequest stack_request, parse_stack_request(body));
@@ -205,36 +246,18 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
     co_await http.reply(200, co_await blocking(loop_, preview, Lane::kRemote));
     co_return Result<>{};
   }
-  co_return co_await stream_operation(
-      http, [ctx, stack_request, is_removal](Operation& operation) -> Result<> {
-        // In the response stream, "told" is the key of a progress message.
-        const auto report = operation.sink_for("told"), warn = operation.sink_for("warning");
-        if (is_removal) {
-          TRYV(compose::remove_stack(ctx.client, stack_request.upload.stack, report, warn));
-          return {};
-        }
-        TRY(const compose::Project project, compose::load_upload(stack_request.upload));
-        compose::DeployOptions options{.prune = stack_request.prune,
-                                       .send_credentials = stack_request.with_registry_auth,
-                                       .shows_progress = false};
-        options.report = report;
-        options.warn = warn;
-        options.report_failure = warn;
-        options.warn_about_image = warn;
-        options.read = [](const std::string& path) -> Result<std::string> {
-          return fail(
-              Code::kForbidden,
-              path +
-                  ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
-        };
-        options.is_cancelled = [&operation] { return operation.is_cancelled.load(); };
-        TRY(const int code, compose::deploy_stack(ctx, project, options));
-        // The only nonzero code is that of a rollback, and this deployment waits only for dependencies.
-        if (code != 0)
-          return fail(Code::kInternal,
-                      "the update of a service that other services depend on was rolled back");
-        return {};
-      });
+  co_return co_await stream_operation(http, [ctx, stack_request, path = request.path](Operation& operation) {
+    // In the response stream, "told" is the key of a progress message.
+    const auto warn = operation.sink_for("warning");
+    return change_stack(ctx, path, stack_request,
+                        {.wait = compose::WaitMode::kStack,
+                         .shows_progress = false,
+                         .report = operation.sink_for("told"),
+                         .warn = warn,
+                         .report_failure = warn,
+                         .warn_about_image = warn,
+                         .is_cancelled = [&operation] { return operation.is_cancelled.load(); }});
+  });
 }
 
 Task<void> StackHandler::handle(HttpExchange& http) {

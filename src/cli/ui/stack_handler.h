@@ -16,8 +16,9 @@ class StackHandler {
   // Handles a request that the caller has authenticated:
   //   POST /stacks/look {stack, text, values} returns the variables, errors and planned changes.
   //   POST /stacks/export {stack} returns a Compose file for the running stack.
-  //   POST /stacks/deploy {stack, text, values, prune, login} and POST /stacks/remove {stack} stream a
-  //   {told} or {warning} line for each step, and end with {done} or {fault}.
+  //   POST /stacks/deploy {stack, text, values, prune, login}, POST /stacks/rollback {stack, revision} and
+  //   POST /stacks/remove {stack} stream a {told} or {warning} line for each step, and end with {done} or
+  //   {fault}. The fault has `undone` if the earlier specs work again.
   Task<void> handle(HttpExchange& http);
 
  private:

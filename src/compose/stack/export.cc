@@ -255,6 +255,7 @@ class StackExporter {
       // Docker's client would replace the tasks if an empty section were left out.
       if (spec.task.log_driver) service.emplace("logging", JsonObject{});
       declare_networks(service);
+      add_dependencies(spec.name, service);
       const ContainerSpec& container = spec.task.container;
       for (size_t i = 0; i < container.mounts.size(); ++i)
         if (const Mount& mount = container.mounts[i]; mount.type == "volume" && !mount.source.empty())
@@ -306,6 +307,26 @@ class StackExporter {
                       {"internal", bool_at(*network, {"Internal"})},
                       {"attachable", bool_at(*network, {"Attachable"})},
                       {"labels", own_labels(string_map_at(*network, {"Labels"}))}});
+  }
+
+  // `docker stack deploy` accepts only the list, which cannot express a condition.
+  void add_dependencies(const std::string& name, JsonObject& service) const {
+    if (!stack_.dependencies.contains(name)) return;
+    JsonArray list;
+    JsonObject conditions;
+    for (const StepDependency& dependency : stack_.dependencies.at(name)) {
+      const auto is_named = [&](const Json& spec) { return string_at(spec, {"Name"}) == dependency.service; };
+      if (std::ranges::none_of(stack_.specs, is_named)) continue;
+      const std::string key = without_prefix(dependency.service, stack_.name);
+      JsonObject entry{{"condition", dependency.is_order_only   ? "service_started"
+                                     : dependency.must_complete ? "service_completed_successfully"
+                                                                : "service_healthy"}};
+      if (dependency.is_optional) entry["required"] = false;
+      conditions[key] = std::move(entry);
+      if (dependency.is_order_only) list.emplace_back(key);
+    }
+    if (conditions.empty()) return;
+    service["depends_on"] = list.size() == conditions.size() ? Json(list) : Json(conditions);
   }
 
   void declare_networks(JsonObject& service) {

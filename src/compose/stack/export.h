@@ -2,6 +2,7 @@
 #pragma once
 #include "base/json.h"
 #include "base/yaml_tree.h"
+#include "model/stack.h"
 
 namespace panal::compose {
 
@@ -10,6 +11,7 @@ struct DeployedStack {
   JsonArray specs;                                       // of its services, with the names of their networks
   JsonArray networks;                                    // as GET /networks lists them
   std::map<std::string, std::string> secret_names = {};  // of secrets and configs, by ID
+  std::map<std::string, std::vector<StepDependency>> dependencies = {};  // by the name of the service
 };
 
 // Returns the Compose fields of one service. Networks, volumes, secrets and configs have their full names.

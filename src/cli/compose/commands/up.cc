@@ -12,6 +12,7 @@
 #include "cli/compose/operations/converger.h"
 #include "cli/compose/operations/watch.h"
 #include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/interrupts.h"
 
 namespace panal::compose {
 
@@ -99,11 +100,12 @@ Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const Up
   TRYV(check_swarm_flags(ctx.args));
   TRYV(set_replicas(project, up_options.scale));
   // Compose pulls with the user's credentials, so the nodes get them too.
-  DeployOptions options{.prune = up_options.remove_orphans,
-                        .prune_disabled = false,
-                        .wait = !ctx.args.get_bool("detach") || ctx.args.get_bool("wait"),
-                        .wait_for_ports = ctx.args.get_bool("wait"),
-                        .wait_for_dependencies = up_options.include_dependencies,
+  const bool waits = !ctx.args.get_bool("detach") || ctx.args.get_bool("wait");
+  DeployOptions options{.steps = {.prune = up_options.remove_orphans,
+                                  .prune_disabled = false,
+                                  .wait_for_dependencies = up_options.include_dependencies},
+                        .wait = waits ? WaitMode::kCompose : WaitMode::kNo,
+                        .ignores_ports = waits && !ctx.args.get_bool("wait"),
                         .wait_timeout_seconds = up_options.wait_timeout_seconds,
                         .images = up_options.images,
                         .send_credentials = true};
@@ -114,16 +116,17 @@ Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const Up
     };
   if (ctx.progress == ProgressMode::kJson) options.report_failure = options.report;
   options.shows_progress = ctx.progress != ProgressMode::kQuiet && ctx.progress != ProgressMode::kJson;
-  TRY(options.services,
+  TRY(options.steps.services,
       select_services(project, up_options.services,
                       up_options.include_dependencies ? Dependencies::kIncluded : Dependencies::kExcluded));
-  for (const std::string& name : options.services) {
+  for (const std::string& name : options.steps.services) {
     // A service that is selected only as a dependency has its own recreate policy (--always-recreate-deps).
     const bool is_named = up_options.services.empty() ||
                           std::ranges::find(up_options.services, name) != up_options.services.end();
-    options.recreate[name] = is_named ? up_options.recreate : up_options.recreate_dependencies;
+    options.steps.recreate[name] = is_named ? up_options.recreate : up_options.recreate_dependencies;
   }
-  return deploy_stack(ctx, project, options);
+  return run_interruptibly(project.name, options,
+                           std::bind_front(deploy_stack, std::cref(ctx), std::cref(project)));
 }
 
 // Parses arguments such as "web=3".

@@ -6,8 +6,8 @@
 
 namespace panal::compose {
 
-// Returns the exit code: 0, or 2 if an awaited service or an atomic deployment was rolled back. A warning
-// then gives the reason.
+// Returns the exit code, and has reported the reason unless that is 0. It is 2 if an awaited service or an
+// atomic deployment was rolled back. Most other failures are errors.
 Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options);
 Result<Plan> preview_deployment(const Context& ctx, const Project& project, const DeployOptions& options);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/compose/operations/containers.h"
+#include "client/swarm.h"
 #include "model/exclusive_resources.h"
 
 namespace panal::compose {

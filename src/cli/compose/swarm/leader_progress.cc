@@ -7,7 +7,8 @@
 
 #include "base/terminal_text.h"
 #include "cli/compose/swarm/atomic_failures.h"
-#include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/polling.h"
+#include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_lines.h"
 #include "cli/compose/swarm/service_wait.h"
 
@@ -18,49 +19,55 @@ namespace {
 // Most deployments are applied sooner, and need no lines about their dependencies.
 constexpr Duration kProgressDelay = 1s;
 
+bool is_service_write(const StackStep& step) { return step.kind == StepKind::kService && !step.is_removal(); }
+
 class LeaderProgress {
  public:
+  // `is_awaited` says whether the leader knows that the client waits for the result of a plain deployment.
   LeaderProgress(const client::Client& client, const std::string& stack, const StackSteps& steps,
-                 const DeployOptions& options)
+                 size_t service_count, bool is_awaited, const DeployOptions& options)
       : client_(client),
         stack_(stack),
         api_(client, stack),
         steps_(steps),
         options_(options),
-        write_count_(std::ranges::count_if(
-            steps,
-            [](const StackStep& step) { return step.kind == StepKind::kService && !step.is_removal(); })),
-        lines_(write_count_, options.shows_progress),
-        failures_(client, stack) {}
+        is_awaited_(is_awaited),
+        write_count_(std::ranges::count_if(steps, is_service_write)),
+        lines_(service_count, options.shows_progress),
+        failures_(client, stack) {
+    if (is_atomic()) failures_.poll();
+  }
 
-  Result<bool> run(const std::string& predecessor) {
-    JsonObject request = make_deploy_request(steps_, options_.atomic);
-    request["After"] = predecessor;
-    if (options_.atomic != Atomic::kNo) failures_.poll();
-    auto accepted = api_.deploy(request, client::StackApi::Mode::kApply);
-    if (!accepted && accepted.error().code == Code::kConflict) return false;
-    if (!accepted) {
-      const auto hinted =
-          std::ranges::find_if(steps_, [](const StackStep& step) { return !step.hint.empty(); });
-      if (hinted != steps_.end()) accepted.error().message += hinted->hint;
-      return fail(accepted.error());
-    }
-    results_ = std::move(accepted->results);
-    last_step_ = std::chrono::steady_clock::now();
-    TRY(const auto outcome,
-        follow_deployment(api_, accepted->id, std::bind_front(&LeaderProgress::observe, this)));
-    lines_.erase();
-    if (outcome.is_active()) return true;
-    TRYV(options_.atomic == Atomic::kNo
-             ? report_plain_outcome(outcome)
-             : report_atomic_outcome(client_, stack_, outcome, failures_.lines(), options_));
-    return true;
+  // `results` has an entry for each step.
+  Result<Outcome> follow(const std::string& id, JsonArray results) {
+    results_ = std::move(results);
+    started_ = last_step_ = last_progress_ = std::chrono::steady_clock::now();
+    TRY(auto deployment,
+        poll_deployment(api_, id, options_, std::bind_front(&LeaderProgress::observe, this)));
+    deployment.write_count = steps_.empty() ? deployment.progress.size() : write_count_;
+    const bool is_only_written = deployment.is_active() || (!awaits_result() && !is_atomic() &&
+                                                            deployment.state == DeploymentState::kApplied);
+    if (awaits_result() && deployment.result != DeploymentResult::kNone)
+      show_lines(deployment);
+    else
+      lines_.erase();
+    for (const std::string& warning : deployment.warnings) options_.warn(escape_control_characters(warning));
+    if (is_only_written) return Outcome{};
+
+    if (deployment.result == DeploymentResult::kNone && !is_atomic())
+      if (const Result<> dependency = check_dependency_rollback(deployment.failure.service); !dependency) {
+        TRY(const int code, to_exit_code(dependency, options_));
+        return Outcome{code};
+      }
+    return report_outcome(client_, stack_, deployment, failures_.lines(), options_);
   }
 
  private:
+  bool is_atomic() const { return options_.atomic != Atomic::kNo; }
+  bool awaits_result() const { return is_atomic() ? options_.atomic != Atomic::kDetached : is_awaited_; }
+
   void report_step(size_t index) {
     if (!reported_.insert(index).second) return;
-    last_step_ = std::chrono::steady_clock::now();
     lines_.erase();
     const StackStep& step = steps_[index];
     const Json& result = results_[index];
@@ -70,14 +77,25 @@ class LeaderProgress {
     for (const std::string& warning : strings_at(result, {"Warnings"})) options_.warn(warning);
   }
 
+  // The leader may postpone a removal or drop it, so only the list shows which ones have happened.
+  void report_removals() {
+    std::vector<size_t> unreported;
+    for (size_t i = 0; i < steps_.size(); ++i)
+      if (steps_[i].is_removal() && !reported_.contains(i)) unreported.push_back(i);
+    if (unreported.empty()) return;
+    const auto services = client_.services().list(stack_filter(stack_));
+    for (const size_t index : unreported)
+      if (services && std::ranges::count(*services, steps_[index].current->id, &client::ServiceInfo::id) == 0)
+        report_step(index);
+  }
+
   void report_steps(const client::DeploymentInfo& deployment) {
     const bool is_complete =
         deployment.state == DeploymentState::kSucceeded || deployment.state == DeploymentState::kApplied;
-    const size_t applied =
-        deployment.applied_steps == 0 ? 0 : steps_.size() - write_count_ + deployment.applied_steps;
+    if (is_complete || deployment.has_displaced) report_removals();
+    if (!is_complete && deployment.applied_steps == 0) return;
     for (size_t i = 0; i < steps_.size(); ++i)
-      if (is_complete ||
-          (steps_[i].is_removal() ? steps_[i].goes_first && deployment.has_displaced : i < applied))
+      if (!steps_[i].is_removal() && i + write_count_ < steps_.size() + deployment.applied_steps)
         report_step(i);
   }
 
@@ -87,59 +105,79 @@ class LeaderProgress {
     options_.report(escape_control_characters(text));
   }
 
-  Result<bool> observe(const client::DeploymentInfo& deployment) {
-    report_steps(deployment);
-    if (options_.atomic != Atomic::kNo) failures_.poll();
-    if (!deployment.is_active()) return false;
-    if (options_.is_cancelled())
-      return fail(Code::kCancelled, "interrupted; the swarm continues the deployment");
-    const bool is_applied =
-        deployment.state == DeploymentState::kWatching && deployment.applied_steps == write_count_;
-    if (is_applied && options_.atomic == Atomic::kDetached) return false;
-    if (is_applied && options_.atomic == Atomic::kAwaited) announce(kAtomicWaitNotice);
-    if (deployment.state == DeploymentState::kFailed && !deployment.running_job.empty())
-      announce(fmt::format(
-          "The rollback waits for the job {}. To stop that job, run: panal stack cancel --force {}",
-          deployment.running_job, stack_));
-
-    const Duration waited = std::chrono::steady_clock::now() - last_step_;
-    if (options_.wait_timeout_seconds > 0 && deployment.applied_steps < write_count_ &&
-        waited > std::chrono::seconds(options_.wait_timeout_seconds)) {
-      if (!api_.cancel(deployment.id, /*force=*/false))
-        return true;  // It has just ended, or the next poll tries again.
-      const std::string& next = steps_[steps_.size() - write_count_ + deployment.applied_steps].name;
-      return fail(Code::kTimeout, fmt::format("application not healthy after {}s: the dependencies of {}",
-                                              options_.wait_timeout_seconds, next));
-    }
-    if (waited < kProgressDelay) return true;
+  void show_lines(const client::DeploymentInfo& deployment) {
     for (const auto& [service, text] : deployment.progress) lines_.set(service, text);
     lines_.redraw();
+  }
+
+  // An undo never interrupts a job, but the client waits for that only until its timeout.
+  Result<> report_awaited_job(const client::DeploymentInfo& deployment, MonoTime now) {
+    announce(
+        fmt::format("The rollback waits for the job {}. To stop that job, run: panal stack cancel --force {}",
+                    deployment.running_job, stack_));
+    if (options_.timeout == 0s || now - started_ < options_.timeout) return {};
+    lines_.erase();
+    return fail(Code::kTimeout,
+                escape_control_characters(fmt::format(
+                    "the deployment has failed: {}; the swarm undoes it once the job {} has ended",
+                    deployment.failure.message, deployment.running_job)));
+  }
+
+  // Compose's --wait-timeout limits the time until the next service is ready.
+  Result<> check_patience(const client::DeploymentInfo& deployment, MonoTime now) {
+    if (std::exchange(pending_count_, deployment.pending.size()) > deployment.pending.size())
+      last_progress_ = now;
+    const auto patience = std::chrono::seconds(options_.wait_timeout_seconds);
+    if (patience == 0s || now - std::max(last_step_, last_progress_) <= patience) return {};
+
+    std::string awaited;
+    if (deployment.is_active() && deployment.applied_steps < write_count_) {
+      if (!api_.cancel(deployment.id, /*force=*/false))
+        return {};  // It has just ended, or the next poll tries again.
+      (void)api_.acknowledge(deployment.id, Acknowledgment::kReceived);  // An earlier release has no result.
+      awaited = "the dependencies of " + steps_[steps_.size() - write_count_ + deployment.applied_steps].name;
+    } else if (!deployment.pending.empty()) {
+      awaited = deployment.pending.front();
+      lines_.erase();
+      if (const auto service = client_.services().inspect(awaited))
+        for (const std::string& line : cli::explain_failure(client_, *service)) options_.report_failure(line);
+    } else {
+      return {};
+    }
+    return fail(Code::kTimeout,
+                fmt::format("application not healthy after {}s: {}", patience.count(), awaited));
+  }
+
+  Result<bool> observe(const client::DeploymentInfo& deployment) {
+    const MonoTime now = std::chrono::steady_clock::now();
+    if (std::exchange(applied_steps_, deployment.applied_steps) != deployment.applied_steps) last_step_ = now;
+    report_steps(deployment);
+    if (is_atomic() && deployment.state != DeploymentState::kSucceeded) failures_.poll();
+    if (!deployment.is_open()) return false;
+
+    const bool is_applied = deployment.state == DeploymentState::kApplied ||
+                            (is_atomic() && deployment.state == DeploymentState::kWatching &&
+                             deployment.applied_steps == write_count_);
+    if (is_applied && !awaits_result()) return false;
+    if (is_applied && is_atomic()) announce(kAtomicWaitNotice);
+    if (deployment.state == DeploymentState::kFailed && !deployment.running_job.empty())
+      TRYV(report_awaited_job(deployment, now));
+    TRYV(check_patience(deployment, now));
+    if (deployment.state == DeploymentState::kApplied || now - last_step_ >= kProgressDelay)
+      show_lines(deployment);
     return true;
   }
 
-  Result<> report_plain_outcome(const StackDeployment& outcome) const {
-    for (const std::string& warning : outcome.warnings) options_.warn(escape_control_characters(warning));
-    if (outcome.state == DeploymentState::kApplied) return {};
-    const DeploymentFailure& failure = outcome.failure;
-    const Error stopped{Code::kInternal, fmt::format("the deployment has stopped after {} of {} services: {}",
-                                                     outcome.applied_steps, write_count_,
-                                                     escape_control_characters(failure.message))};
-    if (failure.service.empty()) return fail(stopped);
-    const auto service = client_.services().inspect(failure.service);
-    if (!service) return fail(stopped);
-
-    // The exit code of a rollback promises that the previous version runs.
+  // A leader before 0.18.0 does not verify the swarm's rollback of a dependency, but its exit code promises
+  // that the previous version runs.
+  Result<> check_dependency_rollback(const std::string& name) const {
     using enum client::ServiceInfo::UpdateState;
-    if (service->update_state == kRollbackStarted || service->update_state == kRollbackCompleted)
-      TRYV(wait_in_deployment(client_, stack_, {service->name}, cli::WaitGoal::kRunning, options_));
-    for (const std::string& line : cli::explain_failure(client_, *service)) options_.report_failure(line);
-    if (!service->is_job()) return fail(stopped);
-    // Scripts know Docker Compose's message.
-    for (const client::TaskInfo& task :
-         client_.tasks().list_up_to_date(service->id).value_or(std::vector<client::TaskInfo>()))
-      if (task.id == failure.task_id && task.exit_code)
-        return fail(Code::kInternal, describe_failed_job(stack_, service->name, *task.exit_code));
-    return fail(stopped);
+    if (name.empty()) return {};
+    const auto service = client_.services().inspect(name);
+    if (!service ||
+        (service->update_state != kRollbackStarted && service->update_state != kRollbackCompleted))
+      return {};
+    return wait_in_deployment(client_, stack_, {name}, cli::WaitGoal::kRunning, options_);
   }
 
   const client::Client& client_;
@@ -147,21 +185,56 @@ class LeaderProgress {
   const client::StackApi api_;
   const StackSteps& steps_;
   const DeployOptions& options_;
+  const bool is_awaited_;
   const uint64_t write_count_;  // of services, which are the last steps
   ServiceLines lines_;
   AtomicFailures failures_;
   JsonArray results_;
   std::set<size_t> reported_;
   std::set<std::string> announced_;
-  MonoTime last_step_;
+  uint64_t applied_steps_ = 0;
+  size_t pending_count_ = 0;
+  MonoTime started_, last_step_, last_progress_;
 };
 
 }  // namespace
 
-Result<bool> deploy_through_leader(const client::Client& client, const std::string& stack,
-                                   const std::string& predecessor, const StackSteps& steps,
-                                   const DeployOptions& options) {
-  return LeaderProgress(client, stack, steps, options).run(predecessor);
+Result<std::optional<Outcome>> deploy_through_leader(const client::Client& client, const std::string& stack,
+                                                     Turn& turn, const ProjectSteps& made,
+                                                     const DeployOptions& options) {
+  const bool has_ticket = !turn.ticket().empty(), is_awaited = has_ticket && options.wait != WaitMode::kNo;
+  JsonObject request{{"Steps", encode_steps(made.steps)},
+                     {"Atomic", options.atomic != Atomic::kNo},
+                     {"After", *turn.predecessor()}};
+  if (has_ticket)
+    request.insert({{"Ticket", turn.ticket()},
+                    {"Wait", is_awaited},
+                    {"IgnorePorts", options.ignores_ports},
+                    {"Timeout", options.timeout.count()},
+                    {"Verify", to_json(made.kept)}});
+  const size_t service_count = std::ranges::count_if(made.steps, is_service_write) + made.kept.size();
+  LeaderProgress progress(client, stack, made.steps, service_count, is_awaited, options);
+
+  TRYV(check_is_not_cancelled(options));
+  auto accepted = client::StackApi(client, stack).deploy(request, client::StackApi::Mode::kApply);
+  if (!accepted && accepted.error().code == Code::kConflict) {
+    if (!has_ticket) return std::nullopt;
+    return fail(wrap("nothing was changed, because the turn was lost", accepted.error()));
+  }
+  if (!accepted) {
+    const auto hinted =
+        std::ranges::find_if(made.steps, [](const StackStep& step) { return !step.hint.empty(); });
+    if (hinted != made.steps.end()) accepted.error().message += hinted->hint;
+    return fail(accepted.error());
+  }
+  turn.mark_used();
+  return progress.follow(accepted->id, std::move(accepted->results));
+}
+
+Result<Outcome> follow_rollback(const client::Client& client, const std::string& stack, const std::string& id,
+                                size_t service_count, const DeployOptions& options) {
+  return LeaderProgress(client, stack, {}, service_count, options.wait != WaitMode::kNo, options)
+      .follow(id, {});
 }
 
 }  // namespace panal::compose

@@ -1,15 +1,18 @@
-// Reports the progress of a deployment that the leader carries out.
+// Reports the progress of a deployment that the leader carries out. The client may go at any time.
 #pragma once
-#include "cli/compose/swarm/stack_steps.h"
-#include "client/stacks.h"
+#include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/turn.h"
 
 namespace panal::compose {
 
-// Sends the steps, and returns false if another deployment than `predecessor` has come first. Otherwise, it
-// waits until all are applied, or with Atomic::kAwaited for the verdict. A rollback is an error with the
-// reason kUpdateRolledBack.
-Result<bool> deploy_through_leader(const client::Client& client, const std::string& stack,
-                                   const std::string& predecessor, const StackSteps& steps,
-                                   const DeployOptions& options);
+// Sends the steps, and follows them until all are applied, or until the result if the options wait for it.
+// Returns nullopt if another deployment has come first in a swarm without a queue. The leader also judges the
+// services in `made.kept`.
+Result<std::optional<Outcome>> deploy_through_leader(const client::Client& client, const std::string& stack,
+                                                     Turn& turn, const ProjectSteps& made,
+                                                     const DeployOptions& options);
+// Follows a rollback of `service_count` services in the same way.
+Result<Outcome> follow_rollback(const client::Client& client, const std::string& stack, const std::string& id,
+                                size_t service_count, const DeployOptions& options);
 
 }  // namespace panal::compose

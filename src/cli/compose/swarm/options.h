@@ -5,6 +5,7 @@
 #include "cli/command/session.h"
 #include "cli/compose/operations/images.h"
 #include "cli/compose/operations/local_files.h"
+#include "compose/stack/steps.h"
 
 namespace panal::compose {
 
@@ -14,17 +15,17 @@ using MessageSink = std::function<void(const std::string&)>;
 enum class ResolveImage { kAlways, kIfChanged, kNever };
 
 // Whether the swarm rolls the whole stack back if one service fails, and whether the client waits for that.
-enum class Atomic { kNo, kDetached, kAwaited };
+enum class Atomic { kNo, kDetached, kAwaited, kIfLeaderWrites /* kAwaited, but kNo with single writes */ };
+
+// Whether the client waits for the result, and which command's messages it prints.
+enum class WaitMode { kNo, kStack, kCompose };
 
 struct DeployOptions {
-  std::vector<std::string> services = {};               // in deployment order; empty selects all
-  std::map<std::string, RecreatePolicy> recreate = {};  // by service; the default is kIfChanged
-  bool prune = false;                                   // removes services that are no longer in the file
-  bool prune_disabled = true;                           // `prune` also removes services of inactive profiles
-  bool wait = false;                                    // waits until all services have converged
-  bool wait_for_ports = true;                           // Otherwise, the wait only warns of a closed port.
-  bool wait_for_dependencies = true;
-  int wait_timeout_seconds = 0;  // for each service; 0 is unlimited
+  StepOptions steps = {};
+  WaitMode wait = WaitMode::kNo;
+  bool ignores_ports = false;    // A closed port causes only a warning.
+  int wait_timeout_seconds = 0;  // The client gives up if no service gets ready for so long. 0 is unlimited.
+  std::chrono::seconds timeout = {};  // The leader fails the deployment after this time. 0 is unlimited.
   Atomic atomic = Atomic::kNo;
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
@@ -35,7 +36,8 @@ struct DeployOptions {
 
   MessageSink report = print_line;
   MessageSink warn = compose::warn;
-  MessageSink report_failure = cli::print_error;              // receives the lines about failed tasks
+  MessageSink report_failure = cli::print_error;  // receives the lines about failed tasks
+  MessageSink report_undo = nullptr;  // receives the reason for the exit code 2; unset: `warn` does
   MessageSink warn_about_image = cli::print_error;            // as `service create` does
   ReadFile read = read_project_file;                          // reads secrets and configs
   std::function<bool()> is_cancelled = [] { return false; };  // polled during waits

@@ -2,66 +2,160 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-#include <thread>
-
 #include "base/terminal_text.h"
 #include "cli/compose/swarm/removal.h"
-#include "cli/compose/swarm/service_wait.h"
-#include "cli/service/failures.h"
+#include "cli/service/failure_report.h"
 #include "cli/service/outcome.h"
+#include "cli/service/progress.h"
 #include "client/swarm.h"
 
 namespace panal::compose {
 
-static constexpr Duration kFirstOutcomePoll = 10ms, kOutcomePollInterval = 250ms;
-// Outlasts the election of a leader and the restart of a daemon.
-static constexpr Duration kDaemonOutageTimeout = 30s;
+namespace {
 
-static Result<client::DeploymentInfo> read_deployment(const client::StackApi& api, const std::string& id) {
-  TRY(auto list, api.deployments());
-  if (!list) {
-    TRY(const client::StackHistoryInfo history, api.history());
-    list.emplace(1, history.atomic.value_or(client::DeploymentInfo{}));
-  }
-  const auto found = std::ranges::find(*list, id, &StackDeployment::id);
-  return found == list->end() ? client::DeploymentInfo{{.state = DeploymentState::kSuperseded}} : *found;
-}
+class OutcomeReport {
+ public:
+  OutcomeReport(const client::Client& client, const std::string& stack,
+                const client::DeploymentInfo& deployment, const DeployOptions& options)
+      : client_(client),
+        stack_(stack),
+        deployment_(deployment),
+        options_(options),
+        cause_(escape_control_characters(deployment.failure.message)) {}
 
-Result<client::DeploymentInfo> follow_deployment(const client::StackApi& api, const std::string& id,
-                                                 const DeploymentObserver& observe) {
-  MonoTime last_response = std::chrono::steady_clock::now();
-  for (Duration delay = kFirstOutcomePoll;; delay = std::min(delay * 3 / 2, kOutcomePollInterval)) {
-    std::this_thread::sleep_for(delay);
-    const auto deployment = read_deployment(api, id);
-    if (!deployment) {
-      const bool is_final =
-          client::is_daemon_response(deployment.error()) && deployment.error().code == Code::kInvalid;
-      if (!is_final && std::chrono::steady_clock::now() - last_response < kDaemonOutageTimeout) continue;
-      return fail(wrap("the swarm continues the deployment, but its result is unknown", deployment.error()));
+  Result<> print(const std::vector<std::string>& failures) {
+    switch (result()) {
+      case DeploymentResult::kSucceeded:
+        warn_about_left_data();
+        if (deployment_.is_atomic()) options_.report("The deployment has succeeded.");
+        return {};
+      case DeploymentResult::kRestored:
+        print_failed_tasks(failures);
+        return fail(Code::kConflict, kUpdateRolledBack, describe_undo());
+      case DeploymentResult::kSuperseded:
+        return fail(Code::kConflict, describe_supersession());
+      default:
+        print_failed_tasks(failures);
+        return fail(Code::kConflict, deployment_.is_atomic() ? explain_atomic_failure() : explain_failure());
     }
-    TRY(const bool continues, observe ? observe(*deployment) : true);
-    if (!continues || !deployment->is_active()) return deployment;
-    last_response = std::chrono::steady_clock::now();
   }
+
+ private:
+  // A deployment of an earlier release has only a state.
+  DeploymentResult result() const {
+    if (deployment_.result != DeploymentResult::kNone) return deployment_.result;
+    switch (deployment_.state) {
+      case DeploymentState::kSucceeded:
+        return DeploymentResult::kSucceeded;
+      case DeploymentState::kRolledBack:
+        return DeploymentResult::kRestored;
+      case DeploymentState::kSuperseded:
+        return DeploymentResult::kSuperseded;
+      default:
+        return DeploymentResult::kFailed;
+    }
+  }
+
+  // The deployment has succeeded, so a failed read only omits a warning.
+  void warn_about_left_data() const {
+    const auto services = client_.services().list(stack_filter(stack_));
+    if (!services) return;
+    for (const client::ServiceInfo& service : *services) {
+      if (service.typed_spec.task.container.mounts.empty()) continue;
+      const auto tasks = client_.tasks().list_up_to_date(service.id);
+      const std::string warning = tasks ? cli::describe_volume_warnings(service, *tasks) : "";
+      if (!warning.empty()) options_.warn(escape_control_characters(warning));
+    }
+  }
+
+  void print_failed_tasks(std::vector<std::string> lines) {
+    if (!deployment_.failure.service.empty())
+      if (auto service = client_.services().inspect(deployment_.failure.service))
+        failed_service_ = std::move(*service);
+    // An undo has replaced the tasks that have failed.
+    if (lines.empty() && failed_service_ && deployment_.state != DeploymentState::kRolledBack)
+      lines = cli::explain_failure(client_, *failed_service_);
+    if (lines.empty()) lines = format_failure_output(deployment_.failure);
+    for (const std::string& line : lines) options_.report_failure(line);
+  }
+
+  std::string describe_undo() const {
+    if (!deployment_.is_atomic())
+      return fmt::format(
+          "the update of service {} was rolled back: {}", deployment_.failure.service,
+          failed_service_ ? escape_control_characters(failed_service_->update_message) : cause_);
+    const std::string undo =
+        deployment_.base_revision == 0
+            ? fmt::format("The services of the new stack {} were removed.", stack_)
+            : fmt::format("The stack {} returns to revision {}.", stack_, deployment_.base_revision);
+    return fmt::format("The deployment has failed: {}. {} Named volumes keep their current data.", cause_,
+                       undo);
+  }
+
+  std::string describe_supersession() const {
+    if (deployment_.has_plan()) return "the deployment has failed: " + cause_;
+    return "another request has changed the stack, so the swarm no longer watches this deployment and "
+           "will not roll it back or finish pruning";
+  }
+
+  std::string explain_atomic_failure() const {
+    if (deployment_.undo_error.empty()) return "the deployment has failed: " + cause_;
+    options_.warn("The deployment has failed: " + cause_ + ".");
+    return "the undo has failed: " + escape_control_characters(deployment_.undo_error);
+  }
+
+  std::optional<int64_t> failed_job_exit_code() const {
+    if (!failed_service_ || !failed_service_->is_job()) return std::nullopt;
+    for (const client::TaskInfo& task :
+         client_.tasks().list_up_to_date(failed_service_->id).value_or(std::vector<client::TaskInfo>()))
+      if (task.id == deployment_.failure.task_id) return task.exit_code;
+    return std::nullopt;
+  }
+
+  std::string explain_failure() const {
+    const bool has_stopped = deployment_.state == DeploymentState::kStopped;
+    // Scripts know Docker Compose's message.
+    if (has_stopped || options_.wait == WaitMode::kCompose)
+      if (const auto exit_code = failed_job_exit_code())
+        return describe_failed_job(stack_, failed_service_->name, *exit_code);
+
+    std::string message = has_stopped
+                              ? fmt::format("the deployment has stopped after {} of {} services: {}",
+                                            deployment_.applied_steps, deployment_.write_count, cause_)
+                              : "the deployment has failed: " + cause_;
+    if (failed_service_ && failed_service_->update_state == client::ServiceInfo::UpdateState::kPaused)
+      message += paused_update_advice(failed_service_->name);
+    return message;
+  }
+
+  const client::Client& client_;
+  const std::string& stack_;
+  const client::DeploymentInfo& deployment_;
+  const DeployOptions& options_;
+  const std::string cause_;
+  std::optional<client::ServiceInfo> failed_service_;
+};
+
+}  // namespace
+
+Result<Outcome> report_outcome(const client::Client& client, const std::string& stack,
+                               const client::DeploymentInfo& deployment,
+                               const std::vector<std::string>& failures, const DeployOptions& options) {
+  const bool has_result = deployment.result != DeploymentResult::kNone;
+  const Result<int> code =
+      to_exit_code(OutcomeReport(client, stack, deployment, options).print(failures), options);
+  // If this request fails, the failure also raises an alert.
+  if (has_result && code != 0 && !options.is_cancelled())
+    (void)client::StackApi(client, stack).acknowledge(deployment.id, Acknowledgment::kReceived);
+  if (!code) return fail(code.error());
+  return Outcome{*code, has_result};
 }
 
-Result<std::optional<std::string>> wait_for_turn(const client::Client& client, const std::string& stack,
-                                                 const MessageSink& report) {
-  const client::StackApi api(client, stack);
-  for (;;) {
-    TRY(const auto list, api.deployments());
-    if (!list) return std::nullopt;
-    if (list->empty()) return "";
-    const StackDeployment& last = list->back();
-    if (!last.is_active()) return last.id;
-    report(escape_control_characters(
-        fmt::format("Waiting for the deployment that {} started at {}. To end it, run: panal stack cancel {}",
-                    last.user.empty() ? "another client" : "user " + last.user,
-                    rfc3339(std::chrono::floor<std::chrono::seconds>(last.started)), stack)));
-    if (const auto ended = follow_deployment(api, last.id, nullptr); !ended)
-      return fail(wrap("nothing was changed, because another deployment came first", ended.error()));
-  }
+Result<int> to_exit_code(const Result<>& result, const DeployOptions& options) {
+  if (result) return 0;
+  if (!result.error().is(kUpdateRolledBack)) return fail(result.error());
+  (options.report_undo ? options.report_undo : options.warn)(result.error().message);
+  return cli::kRolledBackExitCode;
 }
 
 std::vector<std::string> format_failure_output(const DeploymentFailure& failure) {
@@ -72,44 +166,13 @@ std::vector<std::string> format_failure_output(const DeploymentFailure& failure)
   return lines;
 }
 
-// The deployment has succeeded, so a failed read only omits a warning.
-static void warn_about_left_data(const client::Client& client, const std::string& stack,
-                                 const DeployOptions& options) {
-  const auto services = client.services().list(stack_filter(stack));
-  if (!services) return;
-  for (const client::ServiceInfo& service : *services) {
-    if (service.typed_spec.task.container.mounts.empty()) continue;
-    const auto tasks = client.tasks().list_up_to_date(service.id);
-    const std::string warning = tasks ? cli::describe_volume_warnings(service, *tasks) : "";
-    if (!warning.empty()) options.warn(escape_control_characters(warning));
-  }
+std::string describe_failed_job(const std::string& stack, const std::string& service, int64_t exit_code) {
+  return fmt::format("service \"{}\" didn't complete successfully: exit {}", service.substr(stack.size() + 1),
+                     exit_code);
 }
 
-Result<> report_atomic_outcome(const client::Client& client, const std::string& stack,
-                               const StackDeployment& outcome, const std::vector<std::string>& failures,
-                               const DeployOptions& options) {
-  for (const std::string& warning : outcome.warnings) options.warn(escape_control_characters(warning));
-  if (outcome.state == DeploymentState::kSucceeded) {
-    warn_about_left_data(client, stack, options);
-    options.report("The deployment has succeeded.");
-    return {};
-  }
-  const std::string cause = escape_control_characters(outcome.failure.message);
-  if (outcome.state == DeploymentState::kSuperseded && !outcome.has_plan())
-    return fail(Code::kConflict,
-                "another request has changed the stack, so the swarm no longer watches this deployment and "
-                "will not roll it back or finish pruning");
-  for (const std::string& line : failures.empty() ? format_failure_output(outcome.failure) : failures)
-    options.report_failure(line);
-  if (outcome.state != DeploymentState::kRolledBack)
-    return fail(Code::kConflict, "the deployment has failed: " + cause);
-  const std::string result =
-      outcome.base_revision == 0
-          ? fmt::format("The services of the new stack {} were removed.", stack)
-          : fmt::format("The stack {} returns to revision {}.", stack, outcome.base_revision);
-  return fail(
-      Code::kConflict, kUpdateRolledBack,
-      fmt::format("The deployment has failed: {}. {} Named volumes keep their current data.", cause, result));
+std::string paused_update_advice(const std::string& service) {
+  return "; deploy a corrected version, or run 'panal service rollback " + service + "'";
 }
 
 }  // namespace panal::compose

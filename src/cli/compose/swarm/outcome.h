@@ -1,31 +1,34 @@
-// Waits for deployments and reports how they have ended. The leader decides that, so the client may go at any
-// time.
+// Turns the end of a deployment into output and an exit code. The leader has judged it, and this code judges
+// nothing.
 #pragma once
 #include "cli/compose/swarm/options.h"
 #include "client/stacks.h"
 
 namespace panal::compose {
 
+inline constexpr ErrorReason kUpdateRolledBack{"the update was rolled back"};
+
 constexpr const char* kAtomicWaitNotice =
     "Waiting for the services. If one fails, the swarm rolls the stack back.";
 
-// Waits while another deployment of the stack is in progress. Returns the ID of the last one, which may be
-// empty, or nullopt if the swarm takes only single writes.
-Result<std::optional<std::string>> wait_for_turn(const client::Client& client, const std::string& stack,
-                                                 const MessageSink& report);
+struct Outcome {
+  int exit_code = 0;       // 0 or cli::kRolledBackExitCode; any other failure is an error
+  bool is_judged = false;  // Otherwise, the services are only written, and may not work.
+};
 
-// Receives each state of a deployment, and returns whether to wait for the next.
-using DeploymentObserver = std::function<Result<bool>(const client::DeploymentInfo&)>;
-// Returns the last state.
-Result<client::DeploymentInfo> follow_deployment(const client::StackApi& api, const std::string& id,
-                                                 const DeploymentObserver& observe);
+// Reports a deployment that has ended, and tells the swarm that a failure has reached its user. `failures`
+// describes the failed tasks that the client has seen.
+Result<Outcome> report_outcome(const client::Client& client, const std::string& stack,
+                               const client::DeploymentInfo& deployment,
+                               const std::vector<std::string>& failures, const DeployOptions& options);
+// Reports an error with the reason kUpdateRolledBack, and returns its exit code.
+Result<int> to_exit_code(const Result<>& result, const DeployOptions& options);
 
 // Returns the failed task's last lines, ready for a terminal.
 std::vector<std::string> format_failure_output(const DeploymentFailure& failure);
-// For an atomic deployment that has ended. A rollback is an error with the reason kUpdateRolledBack.
-// `failures` describes the failed tasks that the client has seen.
-Result<> report_atomic_outcome(const client::Client& client, const std::string& stack,
-                               const StackDeployment& outcome, const std::vector<std::string>& failures,
-                               const DeployOptions& options);
+// Returns Docker Compose's message, with the service's name in the file.
+std::string describe_failed_job(const std::string& stack, const std::string& service, int64_t exit_code);
+// Returns what a user can do about a service whose update has paused.
+std::string paused_update_advice(const std::string& service);
 
 }  // namespace panal::compose

@@ -61,7 +61,14 @@ static void add_content_changes(const std::vector<std::string>& names, Plan& pla
 
 Plan read_rollback(const client::StackApi::Rollback& rollback) {
   Plan plan;
-  for (const Json& service : rollback.services) plan.push_back(read_service_change(service));
+  for (const Json& service : rollback.services) {
+    PlannedChange& change = plan.emplace_back(read_service_change(service));
+    // "No task restarts" would not say whether a command that has finished runs again.
+    const std::string condition =
+        string_at(change.spec_after, {"TaskTemplate", "RestartPolicy", "Condition"});
+    if (change.restarts && change.restarts->empty() && (condition == "none" || condition == "on-failure"))
+      change.restarts.reset();
+  }
   add_content_changes(rollback.content, plan);
   return plan;
 }

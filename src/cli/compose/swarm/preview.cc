@@ -60,12 +60,13 @@ void apply_step_result(const Json& result, PlannedChange& change) {
 Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps, Atomic atomic,
                                   Sender sender) {
   if (sender == Sender::kLeader) {
-    TRY(auto accepted, api.deploy(make_deploy_request(steps, atomic), client::StackApi::Mode::kDryRun));
+    const JsonObject request{{"Steps", encode_steps(steps)}, {"Atomic", atomic != Atomic::kNo}};
+    TRY(auto accepted, api.deploy(request, client::StackApi::Mode::kDryRun));
     return std::move(accepted.results);
   }
   for (StackStep& step : steps)
     if (step.kind != StepKind::kService) step.spec = step.versioned_spec();
-  return api.preview(make_deploy_request(steps, atomic).at("Steps").as_array());
+  return api.preview(encode_steps(steps));
 }
 
 // A service on a rejected network fails only because that is missing, which would hide the real error.

@@ -1,7 +1,7 @@
 // Previews a deployment, whose steps the daemon tries on a copy of the swarm's state.
 #pragma once
+#include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/plan.h"
-#include "cli/compose/swarm/stack_steps.h"
 
 namespace panal::compose {
 

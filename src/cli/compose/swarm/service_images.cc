@@ -15,12 +15,9 @@ static bool is_image_id(std::string_view image) {
   return image.size() == 64 && image.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-// Keeps the current digest if the service was deployed with the same image name. Returns whether it did.
-static bool keep_current_image(const client::ServiceInfo& current, const std::string& image, TaskSpec& task) {
-  // The label holds the image as the file named it, before it was pinned.
-  if (label_value(current.labels, kStackImageLabel) != image) return false;
-  task.container.image = current.image();
-  return true;
+// The label holds the image as the file named it, before it was pinned.
+static bool was_deployed_with(const client::ServiceInfo& current, const std::string& image) {
+  return label_value(current.labels, kStackImageLabel) == image;
 }
 
 // Returns true if `service update --image` has given the service another repository or tag than `image` has.
@@ -68,11 +65,12 @@ void ServiceImages::build_if_unavailable(const std::string& service, const std::
     options_.warn(built.error().message + "; the nodes will try to pull " + image);
 }
 
-void ServiceImages::preserve_digest(const std::string& service, const client::ServiceInfo& current,
-                                    TaskSpec& task) const {
-  if (options_.images.pull != PullPolicy::kMissing || project_.find_service(service)->find("build")) return;
+// With --pull missing, a service without a `build` section keeps the digest of an unchanged image.
+bool ServiceImages::keeps_digest(const std::string& service, const client::ServiceInfo& current) const {
+  if (options_.images.pull != PullPolicy::kMissing || project_.find_service(service)->find("build"))
+    return false;
   const std::string image = service_image(project_, service);
-  if (!runs_other_name(current, image)) keep_current_image(current, image, task);
+  return !runs_other_name(current, image) && was_deployed_with(current, image);
 }
 
 // Whether the image was built or loaded locally and has never been pushed or pulled.
@@ -81,39 +79,63 @@ bool ServiceImages::is_local_only(const std::string& image) const {
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
 }
 
-Result<> ServiceImages::resolve(ServiceSpec& spec, const client::ServiceInfo* current) const {
-  TaskSpec& task = spec.task;
-  const std::string image = task.container.image;
-  TRYV(client::split_checked_reference(image));
-  // A file that names the pinned image, as one from `stack export` does, keeps what was resolved with it.
-  if (current && image == current->image() && image.contains('@')) {
-    if (const std::string name = label_value(current->labels, kStackImageLabel); !name.empty())
-      spec.labels[kStackImageLabel] = name;
-    if (task.placement.platforms.empty())
-      task.placement.platforms = current->typed_spec.task.placement.platforms;
-    return {};
-  }
-  if (ctx_.dry_run && !options_.resolves_in_dry_run) {
-    if (current && !runs_other_name(*current, image) && keep_current_image(*current, image, task))
-      task.placement.platforms = current->typed_spec.task.placement.platforms;
-    return {};
-  }
-  // Unless the image must always be resolved, a service whose image name is unchanged keeps its digest.
-  if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, task))
-    return {};
-  // A digest or an image ID already identifies one image.
-  if (image.contains('@') || is_image_id(image)) return {};
+Result<TaskSpec> ServiceImages::look_up(const std::string& image) {
+  if (lookups_.contains(image)) return lookups_.at(image);
   const cli::ImageResolveOptions lookup{
       .client = ctx_.client,
       .config = ctx_.config,
       .query_registry = options_.resolve_image != ResolveImage::kNever && !is_local_only(image),
       .send_credentials = options_.send_credentials};
-  return cli::set_image(lookup, image, task, options_.warn_about_image);
+  TaskSpec task;
+  TRYV(cli::set_image(lookup, image, task, options_.warn_about_image));
+  return lookups_[image] = task;
 }
 
-client::Headers ServiceImages::credentials_for(const TaskSpec& task) const {
-  if (!options_.send_credentials || ctx_.dry_run) return {};
-  return client::auth_header_for_image(ctx_.config, task.container.image);
+Result<PinnedImage> ServiceImages::pin_service(const std::string& service,
+                                               const client::ServiceInfo* current) {
+  const std::string name = service_image(project_, service);
+  const std::string image = current && keeps_digest(service, *current) ? current->image() : name;
+  TRYV(client::split_checked_reference(image));
+  // A file that names the pinned image, as one from `stack export` does, keeps what was resolved with it.
+  if (current && image == current->image() && image.contains('@')) {
+    const std::string label = label_value(current->labels, kStackImageLabel);
+    PinnedImage kept{image, label.empty() ? name : label};
+    if (!project_.find_service(service)->text_of("platform").contains('/'))
+      kept.platforms = current->typed_spec.task.placement.platforms;
+    return kept;
+  }
+  const bool is_unchanged = current && was_deployed_with(*current, image);
+  if (ctx_.dry_run && !options_.resolves_in_dry_run) {
+    if (!is_unchanged || runs_other_name(*current, image)) return PinnedImage{image, name};
+    return PinnedImage{current->image(), name, current->typed_spec.task.placement.platforms};
+  }
+  if (is_unchanged && options_.resolve_image != ResolveImage::kAlways)
+    return PinnedImage{current->image(), name};
+  // A digest or an image ID already identifies one image.
+  if (image.contains('@') || is_image_id(image)) return PinnedImage{image, name};
+  TRY(const TaskSpec found, look_up(image));
+  return PinnedImage{found.container.image, name, found.placement.platforms};
+}
+
+Result<std::map<std::string, PinnedImage>> ServiceImages::pin(
+    const std::vector<client::ServiceInfo>& current) {
+  std::map<std::string, PinnedImage> images;
+  for (const std::string& service : options_.steps.selected_services(project_)) {
+    const auto found =
+        std::ranges::find(current, scoped_name(project_.name, service), &client::ServiceInfo::name);
+    const bool exists = found != current.end();
+    if (exists && options_.steps.recreate_policy(service) == RecreatePolicy::kNever) continue;
+    auto image = pin_service(service, exists ? &*found : nullptr);
+    if (!image) return fail(wrap("service " + service, image.error()));
+    images[service] = std::move(*image);
+  }
+  return images;
+}
+
+std::string ServiceImages::credentials_for(const std::string& image) const {
+  if (!options_.send_credentials || ctx_.dry_run) return "";
+  const client::Headers auth = client::auth_header_for_image(ctx_.config, image);
+  return auth.empty() ? "" : auth.front().second;
 }
 
 }  // namespace panal::compose

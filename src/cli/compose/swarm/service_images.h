@@ -18,22 +18,25 @@ class ServiceImages {
   // Builds or pulls the image of a service that has a `build` section. The nodes pull all other images
   // themselves.
   Result<> prepare(const std::string& service);
-  // With --pull missing, keeps the digest that the service already runs if the file names the same image and
-  // the service has no `build` section.
-  void preserve_digest(const std::string& service, const client::ServiceInfo& current, TaskSpec& task) const;
-  // Pins the spec's image as `resolve_image` specifies. `current` is null for a new service.
-  Result<> resolve(ServiceSpec& spec, const client::ServiceInfo* current) const;
+  // Returns the image of each service that gets a step, pinned as `resolve_image` specifies. `current` has
+  // the stack's services. Only the first call asks a registry about an image.
+  Result<std::map<std::string, PinnedImage>> pin(const std::vector<client::ServiceInfo>& current);
   // Returns the registry credentials for the nodes, if the user chose to send them.
-  client::Headers credentials_for(const TaskSpec& task) const;
+  std::string credentials_for(const std::string& image) const;
 
  private:
   void build_if_unavailable(const std::string& service, const std::string& image);
   bool is_local_only(const std::string& image) const;
+  bool keeps_digest(const std::string& service, const client::ServiceInfo& current) const;
+  // `current` is null for a new service.
+  Result<PinnedImage> pin_service(const std::string& service, const client::ServiceInfo* current);
+  Result<TaskSpec> look_up(const std::string& image);
 
   const Context& ctx_;
   const Project& project_;
   const DeployOptions& options_;
   ImageBuilder builder_;
+  std::map<std::string, TaskSpec> lookups_;  // the reference and the platforms, by image
 };
 
 }  // namespace panal::compose

@@ -7,10 +7,13 @@
 #include <utility>
 
 #include "base/terminal_text.h"
+#include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/polling.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/service_lines.h"
 #include "cli/service/failure_report.h"
 #include "cli/service/poller.h"
+#include "cli/service/progress.h"
 
 namespace panal::compose {
 
@@ -42,6 +45,16 @@ std::string describe_wait_status(const client::ServiceInfo& service, const cli::
          (error.empty() ? "" : " (" + error + ")");
 }
 
+struct StackWaitOptions {
+  cli::WaitPolicy policy = {};
+  bool shows_progress = false;  // a line for each service, on stderr
+  // The longest time until the next service has finished, without the monitor period. 0 is unlimited.
+  std::chrono::seconds timeout = {};
+  MessageSink warn = nullptr;
+  MessageSink report_failure = nullptr;         // receives the lines about failed tasks; unset: none are read
+  std::function<Result<>()> on_poll = nullptr;  // An error ends the wait.
+};
+
 struct AwaitedService {
   std::string name;
   cli::ServicePoller poller;
@@ -52,6 +65,7 @@ struct AwaitedService {
   std::optional<Error> error = {};
 };
 
+// A service that loses a task after it has converged is awaited again.
 class StackWaiter {
  public:
   StackWaiter(const client::Client& client, const std::string& stack, const std::vector<std::string>& names,
@@ -62,6 +76,8 @@ class StackWaiter {
       services_.push_back({name, cli::ServicePoller(client, options.policy)});
   }
 
+  // Returns an error for each service that has failed, in the order of their names. With WaitRules::kCompose,
+  // the wait ends once the first error is known.
   Result<std::vector<Error>> run() {
     for (;; std::this_thread::sleep_for(cli::kWaitPollInterval)) {
       if (options_.on_poll) TRYV(options_.on_poll());
@@ -147,7 +163,7 @@ class StackWaiter {
     std::string paused = "the update of service " + service.name + " failed: " + service.update_message;
     if (service.update_state == client::ServiceInfo::UpdateState::kRollbackPaused) return paused;
     if (service.update_state == client::ServiceInfo::UpdateState::kPaused)
-      return paused + "; deploy a corrected version, or run 'panal service rollback " + service.name + "'";
+      return paused + paused_update_advice(service.name);
     if (options_.policy.rules != cli::WaitRules::kCompose || !status.progress.exit_code) return status.error;
     return describe_failed_job(stack_, service.name, *status.progress.exit_code);
   }
@@ -172,15 +188,32 @@ class StackWaiter {
 
 }  // namespace
 
-std::string describe_failed_job(const std::string& stack, const std::string& service, int64_t exit_code) {
-  return fmt::format("service \"{}\" didn't complete successfully: exit {}", service.substr(stack.size() + 1),
-                     exit_code);
-}
+Result<int> wait_for_stack(const client::Client& client, const std::string& stack,
+                           const std::set<std::string>* names, const cli::WaitPolicy& policy,
+                           const DeployOptions& options) {
+  // To the daemon, a listing without the status marks the start of a deployment.
+  TRY(const auto services, client.services().list_with_status(stack_filter(stack)));
+  std::vector<std::string> awaited;
+  for (const client::ServiceInfo& service : services)
+    if (!names || names->contains(service.name)) awaited.push_back(service.name);
+  std::ranges::sort(awaited);
 
-Result<std::vector<Error>> wait_for_services(const client::Client& client, const std::string& stack,
-                                             const std::vector<std::string>& names,
-                                             const StackWaitOptions& options) {
-  return StackWaiter(client, stack, names, options).run();
+  const StackWaitOptions wait{.policy = policy,
+                              .shows_progress = options.shows_progress,
+                              .warn = options.warn,
+                              .report_failure = options.report_failure,
+                              .on_poll = [&]() -> Result<> {
+                                if (!options.is_cancelled()) return {};
+                                return fail(Code::kCancelled, kLeftRunning,
+                                            "interrupted while waiting for services");
+                              }};
+  TRY(const std::vector<Error> errors, StackWaiter(client, stack, awaited, wait).run());
+  int exit_code = 0;
+  for (const Error& error : errors) {
+    options.report_failure(error.message);
+    exit_code = std::max(exit_code, error.is(kUpdateRolledBack) ? cli::kRolledBackExitCode : 1);
+  }
+  return exit_code;
 }
 
 Result<> wait_in_deployment(const client::Client& client, const std::string& stack,
@@ -194,10 +227,11 @@ Result<> wait_in_deployment(const client::Client& client, const std::string& sta
   if (options.atomic == Atomic::kNo) wait.report_failure = options.report_failure;
   wait.on_poll = [&]() -> Result<> {
     if (on_poll) on_poll();
-    if (options.is_cancelled()) return fail(Code::kCancelled, "interrupted while waiting for services");
-    return {};
+    if (!options.is_cancelled()) return {};
+    if (is_final) return fail(Code::kCancelled, kLeftRunning, "interrupted while waiting for services");
+    return fail(Code::kCancelled, "interrupted while waiting for a dependency");
   };
-  TRY(const std::vector<Error> errors, wait_for_services(client, stack, names, wait));
+  TRY(const std::vector<Error> errors, StackWaiter(client, stack, names, wait).run());
   return errors.empty() ? Result<>{} : fail(errors.front());
 }
 

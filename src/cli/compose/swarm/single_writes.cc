@@ -2,9 +2,10 @@
 
 #include <random>
 
+#include "base/terminal_text.h"
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/swarm/atomic_failures.h"
-#include "cli/compose/swarm/outcome.h"
+#include "cli/compose/swarm/polling.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "client/networks.h"
 #include "model/service_request.h"
@@ -15,12 +16,30 @@ namespace {
 
 constexpr int kMaxUpdateAttempts = 5;
 
+// Has the form of the swarm's IDs.
+std::string new_deployment_id() {
+  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+  std::random_device random;
+  std::string id(25, '0');
+  for (char& digit : id) digit = kDigits[random() % kDigits.size()];
+  return id;
+}
+
+client::SwarmObject to_swarm_object(const StackObject& object) {
+  return {.id = object.id, .version = object.version};
+}
+
+client::Headers registry_auth_headers(const StackStep& step) {
+  return step.registry_auth.empty() ? client::Headers()
+                                    : client::Headers{{"X-Registry-Auth", step.registry_auth}};
+}
+
 class SingleWriter {
  public:
   SingleWriter(const client::Client& client, const std::string& stack, const StackSteps& steps,
                const DeployOptions& options)
       : client_(client.with_header(kDeploymentHeader, id_)),
-        follow_up_(client.with_header(kDeploymentHeader, new_deployment_id())),
+        follow_up_(with_new_deployment_id(client)),
         stack_(stack),
         steps_(steps),
         options_(options),
@@ -29,6 +48,8 @@ class SingleWriter {
   Result<> send() {
     for (const StackStep& step : steps_) {
       if (step.is_removal() && !step.goes_first) continue;
+      if (options_.is_cancelled())
+        return fail(Code::kCancelled, "interrupted before the whole stack was sent");
       const Result<> sent = step.kind == StepKind::kService   ? write_service(step)
                             : step.kind == StepKind::kNetwork ? create_network(step)
                                                               : write_file(step);
@@ -38,7 +59,7 @@ class SingleWriter {
     return {};
   }
 
-  Result<> send_atomically() {
+  Result<Outcome> send_atomically() {
     const client::StackApi api(follow_up_, stack_);
     std::vector<std::string> pruned_ids;
     for (const StackStep& step : steps_)
@@ -50,23 +71,25 @@ class SingleWriter {
           "A manager runs a release before 0.12.0, so this command must wait for the result to prune");
     if (const Result<> sent = send(); !sent) {
       // Without this request, the leader rolls back once it has given up on the client.
-      if (!api.set_atomic_state(id_, DeploymentState::kFailed, sent.error().message)) return sent;
+      if (!api.set_atomic_state(id_, DeploymentState::kFailed, sent.error().message))
+        return fail(sent.error());
     } else {
       TRYV(api.set_atomic_state(id_, DeploymentState::kWatching));
-      if (options_.atomic == Atomic::kDetached && swarm_prunes) return {};
+      if (options_.atomic == Atomic::kDetached && swarm_prunes) return Outcome{};
       options_.report(kAtomicWaitNotice);
     }
 
-    TRY(const auto outcome, follow_deployment(api, id_, [this](const auto&) {
+    TRY(const auto outcome, poll_deployment(api, id_, options_, [this](const StackDeployment& deployment) {
           failures_.poll();
-          return true;
+          return deployment.is_active();
         }));
     for (const StackStep& step : steps_) {
       if (outcome.state != DeploymentState::kSucceeded || !step.is_removal() || step.goes_first) continue;
       if (!swarm_prunes) TRYV(ignore_not_found(follow_up_.services().remove(step.current->id)));
       options_.report(step.describe());
     }
-    return report_atomic_outcome(follow_up_, stack_, outcome, failures_.lines(), options_);
+    for (const std::string& warning : outcome.warnings) options_.warn(escape_control_characters(warning));
+    return report_outcome(follow_up_, stack_, outcome, failures_.lines(), options_);
   }
 
  private:
@@ -90,9 +113,9 @@ class SingleWriter {
       options_.report(step.describe());
       return {};
     }
-    Result<> updated = api.update(*step.current, step.spec.as_object());
+    Result<> updated = api.update(to_swarm_object(*step.current), step.spec.as_object());
     if (!updated && updated.error().code == Code::kInvalid && step.versioned_spec() != step.spec.as_object())
-      updated = api.update(*step.current, step.versioned_spec());
+      updated = api.update(to_swarm_object(*step.current), step.versioned_spec());
     if (!updated)
       return fail(updated.error().code,
                   step.name + ": " + updated.error().message +
@@ -116,9 +139,10 @@ class SingleWriter {
   // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
   // secret has just started.
   Result<client::WriteResult> update_service(const StackStep& step) {
-    client::SwarmObject current = *step.current;
+    client::SwarmObject current = to_swarm_object(*step.current);
     for (int attempt = 1;; ++attempt) {
-      auto updated = client_.services().update(current, with_written_ids(step.spec), {.auth = step.auth});
+      auto updated = client_.services().update(current, with_written_ids(step.spec),
+                                               {.auth = registry_auth_headers(step)});
       if (updated || attempt == kMaxUpdateAttempts) return updated;
       const auto latest = client_.services().inspect(current.id);
       // An unchanged version means that the error was not a conflict.
@@ -149,8 +173,9 @@ class SingleWriter {
     if (step.is_removal()) {
       TRYV(ignore_not_found(client_.services().remove(step.current->id)));
     } else {
-      TRY(response, step.current ? update_service(step)
-                                 : client_.services().create(with_written_ids(step.spec), step.auth));
+      TRY(response,
+          step.current ? update_service(step)
+                       : client_.services().create(with_written_ids(step.spec), registry_auth_headers(step)));
     }
     options_.report(step.describe());
     for (const std::string& warning : response.warnings) options_.warn(warning);
@@ -169,19 +194,16 @@ class SingleWriter {
 
 }  // namespace
 
-// Has the form of the swarm's IDs.
-std::string new_deployment_id() {
-  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
-  std::random_device random;
-  std::string id(25, '0');
-  for (char& digit : id) digit = kDigits[random() % kDigits.size()];
-  return id;
+client::Client with_new_deployment_id(const client::Client& client) {
+  return client.with_header(kDeploymentHeader, new_deployment_id());
 }
 
-Result<> deploy_with_single_writes(const client::Client& client, const std::string& stack,
-                                   const StackSteps& steps, const DeployOptions& options) {
+Result<Outcome> deploy_with_single_writes(const client::Client& client, const std::string& stack,
+                                          const StackSteps& steps, const DeployOptions& options) {
   SingleWriter writer(client, stack, steps, options);
-  return options.atomic == Atomic::kNo ? writer.send() : writer.send_atomically();
+  if (options.atomic != Atomic::kNo) return writer.send_atomically();
+  TRY(const int code, to_exit_code(writer.send(), options));
+  return Outcome{code};
 }
 
 }  // namespace panal::compose

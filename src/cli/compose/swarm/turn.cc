@@ -1,0 +1,72 @@
+#include "cli/compose/swarm/turn.h"
+
+#include <fmt/core.h>
+
+#include "base/terminal_text.h"
+#include "cli/compose/swarm/polling.h"
+
+namespace panal::compose {
+
+Result<> check_is_not_cancelled(const DeployOptions& options) {
+  return options.is_cancelled() ? fail(Code::kCancelled, "interrupted; nothing was changed") : Result<>{};
+}
+
+Result<> Turn::join() {
+  TRYV(check_is_not_cancelled(options_));
+  TRY(place_, api_.join_queue());
+  if (place_ || options_.timeout == 0s) return {};
+  return fail(Code::kUnsupported, "--timeout requires Panal 0.18.0 or later on all managers");
+}
+
+Result<> Turn::wait() {
+  if (!place_ || !api_.find_place(place_->id)) TRYV(join());
+  return place_ ? wait_in_queue() : wait_until_idle();
+}
+
+void Turn::withdraw() {
+  // If this fails, the leader drops the place once its turn has passed.
+  if (place_) (void)api_.leave_queue(place_->id);
+  place_.reset();
+}
+
+void Turn::report_wait(const client::QueuePlace& place) const {
+  options_.report(escape_control_characters(
+      fmt::format("Waiting for the deployment that {} started at {}.{}",
+                  place.first_user.empty() ? "another client" : "user " + place.first_user,
+                  rfc3339(std::chrono::floor<std::chrono::seconds>(place.first_since)),
+                  place.may_cancel ? " To end it, run: panal stack cancel " + stack_ : "")));
+}
+
+Result<> Turn::wait_in_queue() {
+  for (uint64_t reported = 0; place_->ahead > 0;) {
+    if (std::exchange(reported, place_->ahead) != place_->ahead) report_wait(*place_);
+    const auto place = read_despite_outage([this] { return api_.find_place(place_->id); }, options_);
+    TRYV(check_is_not_cancelled(options_));
+    if (!place)
+      return fail(wrap("nothing was changed, because the place in the queue was lost", place.error()));
+    place_ = *place;
+  }
+  predecessor_ = place_->predecessor;
+  return {};
+}
+
+Result<> Turn::wait_until_idle() {
+  for (;;) {
+    TRY(const auto list, api_.deployments());
+    if (!list) return {};
+    predecessor_ = list->empty() ? "" : list->back().id;
+    if (list->empty() || !list->back().is_active()) return {};
+    const StackDeployment& active = list->back();
+    const Json self = client_.get("/panal/whoami").value_or(nullptr);
+    report_wait(
+        {.first_user = active.user,
+         .first_since = active.started,
+         .may_cancel = string_at(self, {"Role"}) == "admin" || string_at(self, {"Name"}) == active.user});
+    const auto ended = poll_deployment(api_, *predecessor_, options_, &StackDeployment::is_active);
+    TRYV(check_is_not_cancelled(options_));
+    if (!ended)
+      return fail(wrap("nothing was changed, because another deployment came first", ended.error()));
+  }
+}
+
+}  // namespace panal::compose

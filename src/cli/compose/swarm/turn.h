@@ -1,0 +1,45 @@
+// A client's turn to deploy a stack. The swarm keeps a queue once all managers run 0.18.0. Before that, the
+// clients wait until the stack is idle, and race.
+#pragma once
+#include "cli/compose/swarm/options.h"
+#include "client/stacks.h"
+
+namespace panal::compose {
+
+// The destructor gives up a place that no deployment has used.
+class Turn {
+ public:
+  Turn(const client::Client& client, const std::string& stack, const DeployOptions& options)
+      : client_(client), stack_(stack), api_(client, stack), options_(options) {}
+  Turn(const Turn&) = delete;
+  ~Turn() { withdraw(); }
+
+  // Takes a place if the swarm has a queue. Otherwise, it fails if the options have a timeout.
+  Result<> join();
+  // Joins unless it still has a place, and waits until no other deployment comes first.
+  Result<> wait();
+  void withdraw();
+  void mark_used() { place_.reset(); }
+
+  // Returns the ID of the place, or an empty string.
+  std::string ticket() const { return place_ ? place_->id : ""; }
+  // The ID of the last deployment, which may be empty. It is unset if the swarm takes only single writes.
+  const std::optional<std::string>& predecessor() const { return predecessor_; }
+
+ private:
+  Result<> wait_in_queue();
+  Result<> wait_until_idle();
+  void report_wait(const client::QueuePlace& place) const;
+
+  const client::Client& client_;
+  const std::string& stack_;
+  const client::StackApi api_;
+  const DeployOptions& options_;
+  std::optional<client::QueuePlace> place_;
+  std::optional<std::string> predecessor_;
+};
+
+// Fails with kCancelled if the user has given up before anything was sent.
+Result<> check_is_not_cancelled(const DeployOptions& options);
+
+}  // namespace panal::compose
