@@ -27,7 +27,7 @@ clusterTest('a typo in a pasted file is marked, corrected and deployed', { hash:
   await editor(page).fill(file);
   await page.getByRole('heading', { name: 'Will be created' }).waitFor();
   assert.match(await beside(page).innerText(), /web service saludos:1/);
-  await page.getByText('panal stack deploy --compose-file compose.yaml tienda').waitFor();
+  await page.getByText('panal stack deploy --atomic --compose-file compose.yaml tienda').waitFor();
   await deploy(page).click();
   await beside(page).getByText('Creating service tienda_web').waitFor();
   await waitUntil('three tasks run', () => page.locator('.stack-list .count').innerText(), (text) => text === '3/3');
@@ -43,7 +43,7 @@ clusterTest('a changed file shows its plan and prunes only on request', { hash: 
   await editor(page).fill(file.replace(/ {2}cola:[^]*/, ''));
   await page.getByRole('textbox', { name: 'TAG' }).fill('2');
   await beside(page).getByText('saludos:1 → saludos:2').waitFor();
-  await page.getByText('TAG=2 panal stack deploy --compose-file compose.yaml tienda').waitFor();
+  await page.getByText('TAG=2 panal stack deploy --atomic --compose-file compose.yaml tienda').waitFor();
   await page.getByRole('button', { name: 'Update tienda' }).click();
   await beside(page).getByText('Updating service tienda_web').waitFor();
   assert.deepEqual(names(), ['tienda_cola', 'tienda_web']);
@@ -112,6 +112,11 @@ clusterTest('opening a running stack keeps text that was typed meanwhile, and sh
   await page.route('**/stacks/deploy', (route) => route.fulfill({ body: '{}\n' }));
   await deploy(page).click();
   await page.getByText('The deployment may still be in progress.').waitFor();
+
+  await page.route('**/stacks/deploy', (route) => route.fulfill({ body: '{"fault":{"message":"web has exited","undone":true}}\n' }));
+  await deploy(page).click();
+  await page.getByRole('heading', { name: 'The deployment was undone' }).waitFor();
+  await page.getByText('web has exited').waitFor();
 });
 
 clusterTest('a stack history with gaps rolls back, and shows the warnings', { hash: '#/stacks/tienda' }, async (page, world) => {
@@ -120,9 +125,9 @@ clusterTest('a stack history with gaps rolls back, and shows the warnings', { ha
     'tienda/revisions': { Revisions: [3, 14].map((n) => ({ Number: n, Time: new Date().toISOString(), Services: 1 })) },
     'diff': { plan },
     'preview-rollback': { plan, warnings: ['a secret would keep its content'] },
-    'rollback': { plan, warnings: ['a secret has kept its content'] },
   };
   for (const [path, json] of Object.entries(responses)) await page.route(`**/stacks/${path}`, (route) => route.fulfill({ json }));
+  await page.route('**/stacks/rollback', (route) => route.fulfill({ body: '{"warning":"a secret has kept its content"}\n{"done":true}\n' }));
   world.create({ name: 'tienda_web', stack: 'tienda', mode: 'replicated', image: 'saludos:1', wanted: 1 });
   await page.getByRole('button', { name: /^Revision 14/ }).click();
   await page.getByText('Compared with revision 3.').waitFor();
@@ -133,4 +138,5 @@ clusterTest('a stack history with gaps rolls back, and shows the warnings', { ha
   await page.getByRole('button', { name: 'Roll back', exact: true }).click();
   await page.locator('.confirm-form').waitFor({ state: 'detached' });
   await page.getByText('a secret has kept its content').waitFor();
+  await page.getByRole('heading', { name: 'Rolled back' }).waitFor();
 });

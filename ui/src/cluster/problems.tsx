@@ -9,6 +9,7 @@ import type { Notice } from './notices';
 const msg = defineMessages({
   volume: ['Volume {name}', 'Volumen {name}'],
   service: ['Service {name}', 'Servicio {name}'],
+  stack: ['Stack {name}', 'Stack {name}'],
   container: ['Container {name}', 'Contenedor {name}'],
   route: ['Route of {name}', 'Ruta de {name}'],
   certificate: ['Certificate of {name}', 'Certificado de {name}'],
@@ -34,7 +35,7 @@ function titleOf(problem: Problem): string {
   if (type === 'backups' || type === 'alert') return msg(type);
   if (type === 'container') return msg(type, { name: rest.at(-1) });
   if (type === 'image') return msg(type, { name: [name, ...rest].join('/') });
-  if (type === 'volume' || type === 'route' || type === 'certificate') return msg(type, { name });
+  if (type === 'stack' || type === 'volume' || type === 'route' || type === 'certificate') return msg(type, { name });
   return problem.node ? msg('node', { name: problem.node }) : msg('swarm');
 }
 

@@ -7,6 +7,7 @@ import { useViewState } from '../state/view_state';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { Item } from './plan';
+import { Progress, useOperation } from './progress';
 import { type PlanEntry, type RevisionPlan, diffRevision, previewRollback, rollBack } from './stack_api';
 
 const msg = defineMessages({
@@ -71,15 +72,15 @@ function Changes({ plan, stack, headings }: { plan: readonly PlanEntry[]; stack:
 interface RollbackProps {
   stack: string;
   revision: number;
-  onRolledBack: (result: RevisionPlan) => void;
+  onConfirmed: () => void;
 }
 
-function Rollback({ stack, revision, onRolledBack, close }: RollbackProps & { close: () => void }) {
+function Rollback({ stack, revision, onConfirmed, close }: RollbackProps & { close: () => void }) {
   const { plan, warnings = [], error } = usePlan(previewRollback, stack, revision);
   return (
     <ConfirmForm
       title={msg('back', { n: revision })} effects={[msg(plan?.length === 0 ? 'same' : 'volumes')]} warnings={error ? [error] : warnings} isReady={Boolean(plan?.length)}
-      command={`panal stack rollback ${shellQuote(stack)} ${revision}`} submitLabel={msg('go')} execute={() => refreshAfter(rollBack(stack, revision).then(onRolledBack))} close={close}
+      command={`panal stack rollback ${shellQuote(stack)} ${revision}`} submitLabel={msg('go')} execute={() => Promise.resolve(onConfirmed())} close={close}
     >
       {plan && <Changes plan={plan} stack={stack} headings={futureHeadings} />}
     </ConfirmForm>
@@ -98,9 +99,9 @@ function Diff({ stack, revision, previous }: { stack: string; revision: number; 
 }
 
 /** `previous` is the next older revision in the history, whose numbers may have gaps, or 0 if there is none. */
-function Details({ stack, revision, previous, canRestore, onRolledBack }: RollbackProps & { previous: number; canRestore: boolean }) {
+function Details({ stack, revision, previous, canRestore, onConfirmed }: RollbackProps & { previous: number; canRestore: boolean }) {
   const [isConfirming, setConfirming] = useState(false);
-  if (isConfirming) return <Rollback stack={stack} revision={revision} onRolledBack={onRolledBack} close={() => setConfirming(false)} />;
+  if (isConfirming) return <Rollback stack={stack} revision={revision} onConfirmed={onConfirmed} close={() => setConfirming(false)} />;
   return (
     <div class="revision-details">
       {previous > 0 || revision === 1 ? <Diff key={previous} stack={stack} revision={revision} previous={previous} /> : <p class="muted">{msg('oldest')}</p>}
@@ -115,13 +116,14 @@ export function History({ stack }: { stack: string }) {
   const { cluster } = useViewState();
   const [open, setOpen] = useState(0);
   // The result is kept here, because a rollback can push its own target out of the history.
-  const [lastRollback, setLastRollback] = useState<RevisionPlan | null>(null);
+  const { operation, isWorking, run } = useOperation();
+  const restore = (revision: number) => void refreshAfter(run((onLine) => rollBack(stack, revision, onLine)));
   const { rows } = useResourceList(`/panal/stacks/${encodeURIComponent(stack)}/revisions`, true, 5000, newestFirst);
   if (!rows.length) return null;
   return (
     <section class="revisions">
       <h3>{msg('title')}</h3>
-      {lastRollback?.warnings?.map((item) => <p key={item} class="fault bad" role="alert">{item}</p>)}
+      {operation && <Progress kind="rollback" operation={operation} />}
       <ul>
         {rows.map(({ Number: n, Time, User, Restored, Failed, Services }, i) => (
           <li key={n}>
@@ -130,7 +132,7 @@ export function History({ stack }: { stack: string }) {
               <span class={`cut ${Failed ? 'bad' : 'muted'}`}>{[i === 0 && msg('current'), Failed && msg('failed'), Restored > 0 && msg('restored', { n: Restored }), User].filter(Boolean).join(', ')}</span>
               <span class="muted small"><Age since={Date.parse(Time) / 1000} format={(t) => msg('ago', { t })} /></span>
             </button>
-            {open === n && <Details stack={stack} revision={n} previous={rows[i + 1]?.Number ?? 0} onRolledBack={setLastRollback} canRestore={i > 0 && Services > 0 && cluster.rights.has('deploy')} />}
+            {open === n && <Details stack={stack} revision={n} previous={rows[i + 1]?.Number ?? 0} onConfirmed={() => restore(n)} canRestore={!isWorking && i > 0 && Services > 0 && cluster.rights.has('deploy')} />}
           </li>
         ))}
       </ul>

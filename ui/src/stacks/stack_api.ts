@@ -16,6 +16,8 @@ export interface StackError {
   column?: number;
   /** The file refers to other files, so it can only be deployed from a terminal. */
   needs_files?: boolean;
+  /** The deployment has failed, and the earlier versions work again. */
+  undone?: boolean;
   /** The connection ended before the result, so the operation may still succeed. */
   isDisconnected?: boolean;
 }
@@ -91,7 +93,6 @@ const planOf = (path: string, stack: string, revision: number): Promise<Revision
 
 export const diffRevision = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/diff', stack, revision);
 export const previewRollback = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/preview-rollback', stack, revision);
-export const rollBack = (stack: string, revision: number): Promise<RevisionPlan> => planOf('/rollback', stack, revision);
 
 interface Step {
   told?: string;
@@ -122,4 +123,5 @@ async function follow(path: string, body: unknown, onLine: (line: Line) => void)
 }
 
 export const deploy = (stack: string, draft: Draft, onLine: (line: Line) => void): Promise<StackError | null> => follow('/deploy', bodyOf(stack, draft), onLine);
+export const rollBack = (stack: string, revision: number, onLine: (line: Line) => void): Promise<StackError | null> => follow('/rollback', { stack, revision: String(revision) }, onLine);
 export const remove = (stack: string, onLine: (line: Line) => void): Promise<StackError | null> => follow('/remove', { stack }, onLine);

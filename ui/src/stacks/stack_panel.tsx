@@ -11,11 +11,12 @@ import { tagOf } from '../state/events';
 import { type ServiceRow, formatTaskCount } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
-import { type Draft, type StackError, type Line, type StackPreview, deploy, drafts, emptyDraft, saveDraft, previewStack } from './stack_api';
+import { type Draft, type StackPreview, deploy, drafts, emptyDraft, saveDraft, previewStack } from './stack_api';
 import { Editor } from './editor';
 import { ExportNotes, OpenStack } from './export';
 import { History } from './history';
 import { Plan, Variables } from './plan';
+import { Progress, useOperation } from './progress';
 import { Removal } from './removal';
 
 const msg = defineMessages({
@@ -32,10 +33,6 @@ const msg = defineMessages({
   same: ['Equivalent command', 'Comando equivalente'],
   doCreate: ['Deploy {stack}', 'Desplegar {stack}'],
   doUpdate: ['Update {stack}', 'Actualizar {stack}'],
-  working: ['Deploying', 'Desplegando'],
-  done: ['Deployed', 'Desplegado'],
-  failed: ['The deployment failed. The steps listed above were completed.', 'El despliegue falló. Los pasos indicados arriba se completaron.'],
-  disconnected: ['The connection was lost. The deployment may still be in progress.', 'Se perdió la conexión. Puede que el despliegue siga en curso.'],
   running: ['Running', 'En ejecución'],
   remove: ['Remove the stack', 'Borrar el stack'],
   gone: ['Stack {stack} does not exist.', 'El stack {stack} no existe.'],
@@ -69,7 +66,7 @@ function usePreview(stack: string, draft: Draft, deployCount: number): StackPrev
 function commandOf(stack: string, { file, values, prune, login }: Draft, { variables }: Pick<StackPreview, 'variables'>): string {
   const assignments = variables.filter(({ name }) => values[name]).map(({ name, secret }) => `${name}=${secret ? '\u2026' : shellQuote(values[name] ?? '')}`);
   const flags = [prune && '--prune', login && loginFlag].filter(Boolean);
-  return [...assignments, 'panal stack deploy --compose-file', shellQuote(file || 'compose.yaml'), ...flags, stack ? shellQuote(stack) : '\u2026'].join(' ');
+  return [...assignments, 'panal stack deploy --atomic --compose-file', shellQuote(file || 'compose.yaml'), ...flags, stack ? shellQuote(stack) : '\u2026'].join(' ');
 }
 
 function Running({ services }: { services: readonly ServiceRow[] }) {
@@ -120,20 +117,16 @@ interface Props {
 
 export function StackPanel({ stack, services, existingNames, isGone, onCreated }: Props) {
   const [name, setName] = useState(stack);
-  const [lines, setLines] = useState<readonly Line[]>([]);
-  const [state, setState] = useState<'' | 'working' | 'done' | 'failed'>('');
-  const [serverError, setServerError] = useState<StackError | null>(null);
+  const { operation, isWorking, run, clear } = useOperation();
   const [isRemoving, setRemoving] = useState(false);
   const [deployCount, setDeployCount] = useState(0);
   const jumpToError = useRef(() => {});
-  const steps = useRef<HTMLDivElement>(null);
   const draft = drafts.value.get(stack) ?? emptyDraft;
   const preview = usePreview(name || placeholderName, draft, deployCount);
   const isNamed = validName.test(name);
   const change = (next: Draft) => {
     saveDraft(stack, next);
-    setServerError(null);
-    if (state !== 'working') setState('');
+    if (!isWorking) clear();
   };
   const onTextChange = (text: string, file?: string) => {
     change({ ...draft, text, file: file ?? draft.file, exported: file || !text.trim() ? undefined : draft.exported });
@@ -141,13 +134,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
     if (!name && validName.test(baseName) && !baseName.includes('compose')) setName(baseName);
   };
   const start = async () => {
-    setLines([]);
-    setServerError(null);
-    setState('working');
-    requestAnimationFrame(() => steps.current?.scrollIntoView({ block: 'nearest' }));
-    const problem = await deploy(name, draft, (line) => setLines((before) => [...before, line]));
-    setServerError(problem);
-    setState(problem ? 'failed' : 'done');
+    const problem = await run((onLine) => deploy(name, draft, onLine));
     setDeployCount(deployCount + 1);
     const latest = drafts.peek().get(stack);
     if (!problem && latest?.exported) saveDraft(stack, { ...latest, exported: undefined });
@@ -164,10 +151,10 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
     open.value = '';
   };
 
-  const problem = serverError ?? preview?.fault;
+  const problem = preview?.fault;
   const missing = preview?.variables.filter((item) => item.missing).map((item) => item.name).join(', ');
   const exists = existingNames.includes(name);
-  const isReady = isNamed && preview?.plan?.every(({ act, error }) => !error || act === 'stuck') === true && state !== 'working';
+  const isReady = isNamed && preview?.plan?.every(({ act, error }) => !error || act === 'stuck') === true && !isWorking;
   const shownName = name || '\u2026';
   if (isGone) return <div class="stack-panel"><p class="muted">{msg('gone', { stack })}</p></div>;
   return (
@@ -181,10 +168,10 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
               <input class="field" value={name} autocomplete="off" autocapitalize="off" spellcheck={false} aria-invalid={name !== '' && !isNamed} onInput={(event) => setName(event.currentTarget.value.trim())} />
             </label>
             {name && !isNamed && <span class="bad small">{msg('badName')}</span>}
-            {exists && state === '' && <span class="muted small">{msg('taken', { stack: name })}</span>}
+            {exists && !operation && <span class="muted small">{msg('taken', { stack: name })}</span>}
           </>
         )}
-        {services.length > 0 && state !== 'working' && <OpenStack stack={stack} change={change} />}
+        {services.length > 0 && !isWorking && <OpenStack stack={stack} change={change} />}
       </div>
       <Editor text={draft.text} fault={draft.text ? problem : undefined} change={onTextChange} jumpToError={jumpToError} />
       <div class="beside">
@@ -209,13 +196,7 @@ export function StackPanel({ stack, services, existingNames, isGone, onCreated }
             <div class="buttons"><button type="button" class="button go" disabled={!isReady} onClick={() => void start()}>{msg(exists ? 'doUpdate' : 'doCreate', { stack: shownName })}</button></div>
           </section>
         )}
-        {state && (
-          <section class="steps" ref={steps} role="status">
-            <h3>{msg(state === 'failed' ? 'working' : state)}</h3>
-            <ul>{lines.map(({ text, isWarning }, i) => <li key={i} class={isWarning ? 'bad' : ''}><code>{text}</code></li>)}</ul>
-            {state === 'failed' && (serverError?.isDisconnected ? <p>{msg('disconnected')}</p> : lines.length > 0 && <p class="muted">{msg('failed')}</p>)}
-          </section>
-        )}
+        {operation && <Progress kind="deployment" operation={operation} />}
         {services.length > 0 && <Running services={services} />}
         {stack && services.length > 0 && <History stack={stack} />}
         {stack && services.length > 0 && !isRemoving && <p><button type="button" class="quiet inset" onClick={() => setRemoving(true)}>{msg('remove')}</button></p>}
