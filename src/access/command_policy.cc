@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/deployment_policy.h"
 #include "access/object_policy.h"
 #include "access/service_policy.h"
 #include "base/path.h"
@@ -63,8 +64,7 @@ class CommandPolicy {
   Result<> check() {
     if (rights_.user().role != UserRole::kDeploy)
       return rights_.deny_without_admin("a change with the role read");
-    if (command_.transition && !rights_.owns(command_.transition->stack))
-      return rights_.deny("the stack " + command_.transition->stack, "stack", command_.transition->stack);
+    TRYV(check_deployment_changes(rights_, command_));
     for (Change& change : command_.changes) TRYV(check_change(change));
     return {};
   }
@@ -178,7 +178,7 @@ bool confine_granted_binds(const UserDocument& users, TaskSpec& task) {
 }
 
 Result<> authorize_command(const Store& store, const UserDocument& users, Command& command,
-                           StandaloneLabels standalone) {
+                           StandaloneLabels standalone, Timing timing) {
   for (Change& change : command.changes) {
     if (change.kind != Kind::kService || !change.object) continue;
     ServiceSpec& spec = std::get<Service>(*change.object).spec;
@@ -192,7 +192,9 @@ Result<> authorize_command(const Store& store, const UserDocument& users, Comman
   if (!user)
     return fail(Code::kUnauthorized, kAccessDenied, "the user " + command.author.user + " was removed");
   const Rights rights(user, users, &store, std::move(standalone));
-  return rights.is_limited() ? CommandPolicy(rights, command).check() : Result<>{};
+  if (!rights.is_limited()) return {};
+  TRYV(CommandPolicy(rights, command).check());
+  return timing == Timing::kNow ? check_spares_admin_deployments(rights, command) : Result<>{};
 }
 
 }  // namespace panal::access

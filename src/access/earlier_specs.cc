@@ -20,9 +20,8 @@ std::vector<EarlierSpec> find_earlier_specs(const Store& store, const SpecFilter
         found.push_back({recorded.spec, fmt::format("{} after a rollback to revision {}", recorded.spec.name,
                                                     recorded.last_revision)});
   for (const std::string& stack : store.indexes.deploying_stacks.members())
-    for (const DeploymentStep& step : store.stacks.at(stack).active_deployment()->plan.steps)
-      if (!step.service.spec.labels.empty() &&
-          matches(step.service.spec))  // An applied step has only its name.
+    for (const DeploymentStep& step : store.stacks.at(stack).active_deployment()->pending_steps())
+      if (matches(step.service.spec))
         found.push_back(
             {step.service.spec, step.service.spec.name + " in the deployment that is in progress"});
   for (const auto& [id, service] : store.services)

@@ -146,17 +146,31 @@ static Result<> check_networks(const Rights& rights, const TaskSpec& task) {
   return denials.result();
 }
 
+// Returns the specs from before the user's rollback, while that is in progress. It was authorized as a whole,
+// and may remove a service before it writes the one that takes over its volume.
+static std::map<std::string, const RecordedSpec*> specs_before_rollback(const Rights& rights,
+                                                                        const std::string& stack) {
+  const auto history = rights.store().stacks.find(stack);
+  const StackDeployment* active =
+      history == rights.store().stacks.end() ? nullptr : history->second.active_deployment();
+  if (!active || !active->plan.restored_revision || active->user != rights.user().name) return {};
+  return history->second.specs_of(active->base_revision);
+}
+
 // Whether an admin has given the stack a volume with a name of its own.
 static bool is_declared_by_stack(const Rights& rights, const Mount& mount) {
   const std::string stack = stack_of(mount.volume_labels);
-  for (const std::string& id : rights.store().indexes.services_by_volume(mount.source)) {
-    const ServiceSpec& spec = rights.store().service(id)->spec;
-    for (const Mount& other : spec.task.container.mounts)
-      if (other.source == mount.source && rights.owns(stack) && stack_of(other.volume_labels) == stack &&
-          stack_of(spec.labels) == stack)
-        return true;
-  }
-  return false;
+  if (!rights.owns(stack)) return false;
+  const auto declares_it = [&](const ServiceSpec& spec) {
+    return stack_of(spec.labels) == stack &&
+           std::ranges::any_of(spec.task.container.mounts, [&](const Mount& other) {
+             return other.source == mount.source && stack_of(other.volume_labels) == stack;
+           });
+  };
+  for (const std::string& id : rights.store().indexes.services_by_volume(mount.source))
+    if (declares_it(rights.store().service(id)->spec)) return true;
+  return std::ranges::any_of(specs_before_rollback(rights, stack),
+                             [&](const auto& entry) { return declares_it(entry.second->spec); });
 }
 
 // Returns the stack that must own the volume.
