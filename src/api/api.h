@@ -98,7 +98,8 @@ struct ApiDeps {
   ServeHttp serve_http;  // for the requests that arrive within an RPC or another request
   DiskUsage& disk;
   VolumeOperations& volume_operations;
-  std::shared_ptr<DeploymentTracker> deployments = std::make_shared<DeploymentTracker>(entropy);
+  std::shared_ptr<stacks::DeploymentTracker> deployments =
+      std::make_shared<stacks::DeploymentTracker>(entropy);
   RecentLookups recent_lookups = {};
   // The daemon sets these before it serves requests.
   ProblemMonitor* problems = nullptr;

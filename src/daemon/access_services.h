@@ -24,7 +24,7 @@ class AccessServices {
   ApiDeps& deps_;
   UserDirectory users_;
   AuditLog audit_;
-  DeploymentFailureRecorder deployment_failures_{deps_};
+  stacks::DeploymentFailureRecorder deployment_failures_{deps_};
   const std::unique_ptr<UserCertificates> certificates_;
   UserListener listener_;
   ReadSocket read_socket_;

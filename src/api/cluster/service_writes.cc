@@ -25,18 +25,13 @@
 
 namespace panal {
 
-Result<std::string> registry_auth_header(const HttpRequest& request) {
-  const std::string header = request.header("x-registry-auth");
-  TRY(const RegistryAuth auth, parse_registry_auth(header));
-  return auth.empty() ? std::string() : header;
+Result<std::string> normalize_registry_auth(const std::string& encoded) {
+  TRY(const RegistryAuth auth, parse_registry_auth(encoded));
+  return auth.empty() ? std::string() : encoded;
 }
 
 // dockerd resolves the digest only for clients before API 1.30. Newer clients do it themselves.
-static bool daemon_resolves_digest(const HttpRequest& request) {
-  const auto components = split(request.api_version, '.');
-  const auto minor = components.size() == 2 && components[0] == "1" ? parse_int(components[1]) : std::nullopt;
-  return minor && *minor < 30;
-}
+static bool daemon_resolves_digest(const SwarmWriter& writer) { return writer.api_minor_version() < 30; }
 
 // Warns of the service's ingress ports that a process or a container already uses on this node.
 static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& spec) {
@@ -113,8 +108,8 @@ static ServiceWrite write_result(std::string id, std::vector<std::string> warnin
   return {std::move(id), std::move(warnings)};
 }
 
-Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequest& request,
-                                             const Json& body, CompleteSpec complete) {
+Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, std::string registry_auth, const Json& body,
+                                             CompleteSpec complete) {
   ApiDeps& deps = writer.deps();
   CO_TRY(ServiceSpec spec, parse_service_spec(writer.context(), body));
   if (complete) complete(spec);
@@ -122,11 +117,11 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
     return !writer.store().indexes.services_by_name(name).empty();
   };
   if (spec.name.empty()) spec.name = random_name(deps.entropy, is_taken);
-  writer.call().object = spec.name;
+  writer.set_audited_object(spec.name);
   // This precedes the validation, whose errors could describe the objects of other stacks.
   CO_TRYV(access::admit_service(writer.rights(), spec, /*current=*/nullptr));
   CO_TRY(Service service, control::new_service(writer.context(), std::move(spec)));
-  CO_TRY(service.registry_auth, registry_auth_header(request));
+  CO_TRY(service.registry_auth, normalize_registry_auth(registry_auth));
 
   std::vector<std::string> warnings = spec_warnings(deps, writer.store(), service.spec);
   CO_TRYV(check_http_routes(deps, writer.store(), service.spec, /*current=*/nullptr, warnings));
@@ -135,7 +130,7 @@ Task<Result<ServiceWrite>> write_new_service(SwarmWriter& writer, const HttpRequ
     warnings.push_back(is_rehearsal(writer.store())
                            ? "the rehearsal of a restore runs no scheduled jobs"
                            : "the job runs for the first time at " + rfc3339(*first_run));
-  const DigestRequest digest{nullptr, service.registry_auth, daemon_resolves_digest(request)};
+  const DigestRequest digest{nullptr, service.registry_auth, daemon_resolves_digest(writer)};
   CO_TRY(warnings.emplace_back(), co_await settle_digest(writer, digest, service.spec.task));
   const std::string& image = service.spec.task.container.image;
   // The client gets a warning if only a worker has the tag, since that worker then controls what runs.
@@ -154,7 +149,7 @@ Result<control::ServiceUpdate> parse_update_options(const HttpRequest& request) 
   TRY(update.version, parse_version_param(request, "service"));
   TRY(const bool is_rollback, parse_rollback_param(request));
   if (!is_rollback) update.spec.emplace();
-  TRY(update.registry_auth, registry_auth_header(request));
+  TRY(update.registry_auth, normalize_registry_auth(request.header("x-registry-auth")));
   const std::string auth_from = request.param("registryAuthFrom");
   update.uses_previous_auth = auth_from == "previous-spec";
   if (!auth_from.empty() && auth_from != "spec" && !update.uses_previous_auth)
@@ -182,14 +177,14 @@ static void drop_foreign_credentials(const access::Rights& rights, const Service
   if (!may_reuse && update.registry_auth.empty()) update.registry_auth = base64_encode("{}");
 }
 
-Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpRequest& request,
-                                                std::string name, control::ServiceUpdate update,
-                                                const Json& body, CompleteSpec complete) {
+Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, std::string name,
+                                                control::ServiceUpdate update, const Json& body,
+                                                CompleteSpec complete) {
   ApiDeps& deps = writer.deps();
   CO_TRY(const Service* found, writer.find_service(name));
   // The service is copied, because the store can change while this handler is suspended.
   const Service before = *found;
-  writer.call().object = before.spec.name;
+  writer.set_audited_object(before.spec.name);
 
   std::vector<std::string> warnings;
   // A rollback has no spec.
@@ -204,7 +199,7 @@ Task<Result<ServiceWrite>> write_service_update(SwarmWriter& writer, const HttpR
     CO_TRYV(check_http_routes(deps, writer.store(), *update.spec, &before, warnings));
     CO_TRYV(check_volume_namesakes(deps, writer.store(), *update.spec));
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;
-    const DigestRequest digest{&before, auth, daemon_resolves_digest(request)};
+    const DigestRequest digest{&before, auth, daemon_resolves_digest(writer)};
     CO_TRY(warnings.emplace_back(), co_await settle_digest(writer, digest, update.spec->task));
     // This adds the image's platforms. If the update starts new tasks and keeps the image, it also follows a
     // tag that has moved since it was pinned.

@@ -100,7 +100,8 @@ static Task<Result<>> handle_inspect_service(ApiDeps& deps, Call& call) {
 static Task<Result<>> handle_create_service(ApiDeps& deps, Call& call) {
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const ServiceWrite written, co_await write_new_service(writer, call.request(), json));
+  CO_TRY(const ServiceWrite written,
+         co_await write_new_service(writer, call.request().header("x-registry-auth"), json));
   co_return co_await call.reply_json(
       201, JsonObject{{"ID", written.id}, {"Warnings", null_if_empty(written.warnings)}});
 }
@@ -112,7 +113,7 @@ static Task<Result<>> handle_update_service(ApiDeps& deps, Call& call) {
   CO_TRY(const Service* service, writer.find_service(call.arg()));
   update.is_deployment = writer.is_deployment_of(*service);
   CO_TRY(const ServiceWrite written,
-         co_await write_service_update(writer, call.request(), call.arg(), std::move(update), json));
+         co_await write_service_update(writer, call.arg(), std::move(update), json));
   co_return co_await call.reply_json(200, JsonObject{{"Warnings", null_if_empty(written.warnings)}});
 }
 

@@ -15,10 +15,21 @@ Task<Result<SwarmWriter>> SwarmWriter::open(ApiDeps& deps, Call& call) {
 }
 
 SwarmWriter::SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager)
-    : deps_(deps), call_(call), manager_(std::move(manager)) {}
+    : SwarmWriter(deps, std::move(manager), call.user, panal::api_minor_version(call.request())) {
+  call_ = &call;
+}
+
+SwarmWriter::SwarmWriter(ApiDeps& deps, ManagerPtr manager, const ApiUser* user, int api_minor_version)
+    : deps_(deps), manager_(std::move(manager)), user_(user), api_minor_version_(api_minor_version) {}
+
+SwarmWriter SwarmWriter::begin_dry_run() const {
+  SwarmWriter writer(deps_, manager_, user_, api_minor_version_);
+  writer.trial_ = std::make_unique<Store>(manager_->store().copy_without_tasks());
+  return writer;
+}
 
 access::Rights SwarmWriter::rights() const {
-  return {call_.user, deps_.users->current(), &store(), standalone_labels_of(deps_)};
+  return {user_, deps_.users->current(), &store(), standalone_labels_of(deps_)};
 }
 
 Result<const Service*> SwarmWriter::find_service(const std::string& name) const {
@@ -29,6 +40,10 @@ Result<const SecretObject*> SwarmWriter::find_secret(Kind kind, const std::strin
   auto found = control::find_secret(store(), kind, name);
   if (!found || rights().sees(kind, **found)) return found;
   return fail(Code::kNotFound, std::string(name_of(kind)) + " " + name + " not found");
+}
+
+void SwarmWriter::set_audited_object(std::string name) {
+  if (call_) call_->object = std::move(name);
 }
 
 Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
@@ -64,14 +79,14 @@ static std::string changed_name(const Store& store, const Command& command) {
 }
 
 Result<Command> SwarmWriter::sign(Command command) {
-  command.author.user = call_.user_name();
+  command.author.user = user_name();
   // The audit log names the object, although the request may have its ID.
-  if (std::string name = changed_name(store(), command);
-      !name.empty() && !trial_ && !command.author.restored_revision)
-    call_.object = std::move(name);
-  if (call_.user || deps_.users->has_users())
-    TRYV(access::authorize_command(store(), deps_.users->current(), command, standalone_labels_of(deps_)));
-  if (!trial_ && !deployment_) deployment_ = find_deployment(command);
+  if (std::string name = changed_name(store(), command); !name.empty() && !command.author.restored_revision)
+    set_audited_object(std::move(name));
+  if (user_ || deps_.users->has_users())
+    TRYV(access::authorize_command(store(), deps_.users->current(), command, standalone_labels_of(deps_),
+                                   trial_ ? access::Timing::kAtItsTurn : access::Timing::kNow));
+  if (!deployment_) deployment_ = find_deployment(command);
   command.author.deployment = deployment_.value_or("");
   if (!command.author.deployment.empty()) TRYV(check_swarm_id(command.author.deployment));
   TRYV(check_deployment_is_open(command));
@@ -87,7 +102,8 @@ static std::string changed_stack(const Store& store, const Command& command) {
 }
 
 std::string SwarmWriter::find_deployment(const Command& command) const {
-  const HttpRequest& request = call_.request();
+  if (!call_) return "";
+  const HttpRequest& request = call_->request();
   if (request.headers.contains(kDeploymentHeader)) return request.header(kDeploymentHeader);
   // Of Docker's commands, only `service update` sends this parameter.
   if (command.author.restored_revision || request.query.contains("registryAuthFrom")) return "";
@@ -101,7 +117,7 @@ std::string SwarmWriter::find_deployment(const Command& command) const {
 
 bool SwarmWriter::is_deployment_of(const Service& service) {
   Command update;
-  update.author.user = call_.user_name();
+  update.author.user = user_name();
   update.put(Kind::kService, service);
   if (std::string id = find_deployment(update); !id.empty()) deployment_ = std::move(id);
   return deployment_.has_value();
@@ -121,10 +137,10 @@ Result<> SwarmWriter::check_deployment_is_open(const Command& command) const {
   // pass.
   const Change& change = command.changes.front();
   const Service* before = store().service(change.id);
-  if (!last.has_plan() || !change.object ||
+  if (!last.is_active() || !last.has_plan() || !change.object ||
       (before && is_same_release(before->spec, std::get<Service>(*change.object).spec)))
     return {};
-  return control::check_stack_is_idle(store(), history->first);
+  return stacks::check_stack_is_idle(store(), history->first);
 }
 
 void track_stack_listing(ApiDeps& deps, const Call& call, const Filters& filters) {

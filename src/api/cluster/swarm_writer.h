@@ -12,11 +12,16 @@ class SwarmWriter {
   static Task<Result<SwarmWriter>> open(ApiDeps& deps, Call& call);
   // `manager` may lag behind the leader.
   SwarmWriter(ApiDeps& deps, Call& call, ManagerPtr manager);
+  // Needs no request. `user` is null for full access, and must outlive the writer.
+  SwarmWriter(ApiDeps& deps, ManagerPtr manager, const ApiUser* user, int api_minor_version);
 
-  void begin_dry_run() { trial_ = std::make_unique<Store>(manager_->store().copy_without_tasks()); }
+  // Returns a writer for a dry run of the same user.
+  SwarmWriter begin_dry_run() const;
 
   ApiDeps& deps() const { return deps_; }
-  Call& call() const { return call_; }
+  std::string user_name() const { return user_ ? user_->name : ""; }
+  // Of the API in which the specs are written.
+  int api_minor_version() const { return api_minor_version_; }
   Manager& manager() const { return *manager_; }
   const Store& store() const { return trial_ ? *trial_ : manager_->store(); }
   // Like control_context().
@@ -28,6 +33,8 @@ class SwarmWriter {
   // Neither finds an object that the user does not see.
   Result<const Service*> find_service(const std::string& name) const;
   Result<const SecretObject*> find_secret(Kind kind, const std::string& name) const;
+
+  void set_audited_object(std::string name);
 
   // Like propose_with_retry().
   Task<Result<Command>> propose(CommandBuilder build);
@@ -47,8 +54,10 @@ class SwarmWriter {
   Result<> check_deployment_is_open(const Command& command) const;
 
   ApiDeps& deps_;
-  Call& call_;
   ManagerPtr manager_;
+  const ApiUser* user_;
+  int api_minor_version_;
+  Call* call_ = nullptr;  // It names the deployment of a single write, and gets the audited object.
   std::unique_ptr<Store> trial_;
   std::optional<std::string> deployment_;  // A retry keeps that of the first attempt.
 };

@@ -85,10 +85,10 @@ static void report_ignored_options(NetworkCreateOptions& request) {
   if (is_in_swarm) network.options = std::move(effective);
 }
 
-Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, const HttpRequest& http, const Json& json) {
+Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, int api_minor_version, const Json& json) {
   if (!json.is_object()) return fail(Code::kInvalid, "the request must be a JSON object");
   TRY(auto request, from_json<NetworkCreateOptions>(json));
-  if (api_minor_version(http) < 48) request.enable_ipv4.reset();  // The field was added in API 1.48.
+  if (api_minor_version < 48) request.enable_ipv4.reset();  // The field was added in API 1.48.
   if (const Json* ipam = find_field(json.get_object(), "IPAM"); ipam && ipam->is_object()) {
     TRY(const auto config, from_json<IpamConfig>(*ipam));
     if (!config.driver.empty() && config.driver != "default")

@@ -11,7 +11,7 @@ struct NetworkCreateOptions {
   std::vector<std::string> warnings;
 };
 
-Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, const HttpRequest& http, const Json& json);
+Result<NetworkCreateOptions> parse_network_request(ApiDeps& deps, int api_minor_version, const Json& json);
 
 // A config-only network is always local, because each node defines its own.
 inline bool is_cluster_network(const NetworkCreateOptions& request) {

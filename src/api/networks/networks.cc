@@ -173,7 +173,7 @@ static Task<Result<>> inspect_network(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> create_network(ApiDeps& deps, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(NetworkCreateOptions request, parse_network_request(deps, call.request(), json));
+  CO_TRY(NetworkCreateOptions request, parse_network_request(deps, api_minor_version(call.request()), json));
   call.object = request.network.name;
   CO_TRYV(access::check_new_network(rights_of(deps, call.user), request.network));
   std::vector<std::string> warnings = request.warnings;

@@ -1,12 +1,9 @@
-// Registers the routes that start, list and cancel the deployments of a stack.
+// Registers the routes that start, show, cancel and dismiss the deployments of a stack.
 #pragma once
-#include "access/rights.h"
 #include "api/api.h"
 
-namespace panal {
+namespace panal::stacks {
 
-// The output of a failure has the access rules of logs.
-JsonObject deployment_json(const StackDeployment& deployment, const access::Rights& rights);
 void add_deployment_routes(Api& api);
 
-}  // namespace panal
+}  // namespace panal::stacks

@@ -6,7 +6,7 @@
 #include "api/cluster/service_logs.h"
 #include "swarm/stacks/deployment.h"
 
-namespace panal {
+namespace panal::stacks {
 
 DeploymentFailureRecorder::DeploymentFailureRecorder(ApiDeps& deps)
     : deps_(deps),
@@ -14,15 +14,21 @@ DeploymentFailureRecorder::DeploymentFailureRecorder(ApiDeps& deps)
           std::bind_front(&DeploymentFailureRecorder::on_command, this))) {}
 
 void DeploymentFailureRecorder::on_command(const Store& store, const Command* command) {
-  // Only the leader's own commands have a base index, and they fail with any other.
-  if (!command || !command->transition || command->base_index != store.index) return;
+  // The store rejects a command with another base index.
+  if (!command || !command->transition || command->base_index.value_or(store.index) != store.index) return;
   const DeploymentTransition& transition = *command->transition;
-  const StackDeployment* deployment = control::find_active_deployment(store, transition.stack);
+  const StackDeployment* deployment = find_active_deployment(store, transition.stack);
   const ManagerPtr manager = deps_.swarm.manager();
-  if (!deployment || !manager || !manager->is_leader()) return;
+  if (!deployment || deployment->id != transition.id || !manager || !manager->is_leader()) return;
 
-  if (transition.state == DeploymentState::kFailed && !transition.failure.task_id.empty())
-    scope_.spawn(store_output(manager, *command));
+  // The writes of the undo have this state too.
+  const bool is_new_failure =
+      transition.state == DeploymentState::kFailed && deployment->state < transition.state;
+  if (is_new_failure && !transition.failure.task_id.empty())
+    scope_.spawn(store_output(
+        manager,
+        move_deployment(control_context(deps_, *manager), transition.stack, *deployment, transition.state),
+        transition.failure));
   const bool is_rolled_back = transition.state == DeploymentState::kRolledBack;
   if ((is_rolled_back || transition.state == DeploymentState::kRollbackFailed) && deps_.users->has_users())
     deps_.audit->record({.user = deployment->user.empty() ? access::kSocketUser : deployment->user,
@@ -31,12 +37,12 @@ void DeploymentFailureRecorder::on_command(const Store& store, const Command* co
                          .result = is_rolled_back ? "ok" : "failed"});
 }
 
-Task<void> DeploymentFailureRecorder::store_output(ManagerPtr manager, Command failure) {
-  co_await deps_.loop.yield();  // The store is applying the command.
-  failure.base_index.reset();
-  failure.transition->failure.output =
-      co_await read_task_log_tail(deps_, *manager, failure.transition->failure.task_id);
-  (void)co_await manager->propose(std::move(failure));  // The rollback goes ahead without it.
+Task<void> DeploymentFailureRecorder::store_output(ManagerPtr manager, Command command,
+                                                   DeploymentFailure failure) {
+  co_await deps_.loop.yield();  // The store is applying the failure.
+  failure.output = co_await read_task_log_tail(deps_, *manager, failure.task_id);
+  command.transition->failure = std::move(failure);
+  (void)co_await manager->propose(std::move(command));  // The rollback goes ahead without it.
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

@@ -3,7 +3,7 @@
 #pragma once
 #include "api/cluster/common.h"
 
-namespace panal {
+namespace panal::stacks {
 
 // Must live until the process exits.
 class DeploymentFailureRecorder {
@@ -12,11 +12,11 @@ class DeploymentFailureRecorder {
 
  private:
   void on_command(const Store& store, const Command* command);
-  Task<void> store_output(ManagerPtr manager, Command failure);
+  Task<void> store_output(ManagerPtr manager, Command command, DeploymentFailure failure);
 
   ApiDeps& deps_;
   Subscription subscription_;
   Scope scope_;
 };
 
-}  // namespace panal
+}  // namespace panal::stacks

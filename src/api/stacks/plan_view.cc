@@ -6,7 +6,7 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/volumes/mounts.h"
 
-namespace panal {
+namespace panal::stacks {
 
 Json stack_spec_view(const Store& store, ServiceSpec spec) {
   for (NetworkAttachment& attachment : spec.task.networks)
@@ -44,4 +44,4 @@ JsonObject service_change_json(const Store& store, const std::string& id, const 
   return out;
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

@@ -10,9 +10,10 @@
 #include "swarm/control/networks.h"
 #include "swarm/control/services.h"
 #include "swarm/stacks/deployment.h"
+#include "swarm/stacks/steps.h"
 #include "swarm/volumes/mounts.h"
 
-namespace panal {
+namespace panal::stacks {
 
 namespace {
 
@@ -20,8 +21,8 @@ constexpr size_t kMaxPreviewBytes = 64 << 20;
 
 class StackPreview {
  public:
-  StackPreview(SwarmWriter& writer, StepExecutor executor)
-      : writer_(writer), request_(writer.call().request()), executor_(executor) {}
+  StackPreview(SwarmWriter& writer, const std::string& stack, StepExecutor executor)
+      : writer_(writer), stack_(stack), executor_(executor) {}
 
   Task<Result<JsonObject>> run(const RequestedStep& step) {
     if (step.kind == Kind::kService) return try_service(step);
@@ -50,22 +51,21 @@ class StackPreview {
       CO_TRYV(co_await writer_.propose(control::remove_service, step.id));
       co_return JsonObject{};
     }
-    if (!step.registry_auth.empty()) request_.headers["x-registry-auth"] = step.registry_auth;
     // The client cannot know the IDs of new secrets and configs, or of their new content.
     const auto complete = [this](ServiceSpec& spec) {
-      control::refer_to_current_versions(writer_.store(), spec.task.container);
+      refer_to_current_versions(writer_.store(), spec.task.container);
     };
     ServiceWrite written;
     if (step.id.empty()) {
-      CO_TRY(written, co_await write_new_service(writer_, request_, step.spec, complete));
+      CO_TRY(written, co_await write_new_service(writer_, step.registry_auth, step.spec, complete));
     } else {
       CO_TRY(const Service* current, writer_.find_service(step.id));
-      CO_TRY(const std::string auth, registry_auth_header(request_));
+      CO_TRY(const std::string auth, normalize_registry_auth(step.registry_auth));
       const control::ServiceUpdate update{.version = current->meta.version,
                                           .spec = ServiceSpec(),
                                           .registry_auth = auth,
                                           .is_deployment = true};
-      CO_TRY(written, co_await write_service_update(writer_, request_, step.id, update, step.spec, complete));
+      CO_TRY(written, co_await write_service_update(writer_, step.id, update, step.spec, complete));
     }
     JsonObject out = service_change_json(real_store(), written.id, writer_.store().service(written.id));
     out["After"] = stack_spec_view(writer_.store(), writer_.store().service(written.id)->spec);
@@ -95,10 +95,9 @@ class StackPreview {
     const bool has_new_labels = current->labels != request.spec.labels;
     if (current->name != request.spec.name)
       co_return control::invalid_argument("only updates to Labels are allowed");
-    const auto build = [&](const control::Context& context) {
-      return executor_ == StepExecutor::kLeader
-                 ? control::deploy_secret(context, writer_.call().arg(), step.kind, request.spec)
-                 : control::update_secret(context, step.kind, step.id, update);
+    const auto build = [&](const Context& context) {
+      return executor_ == StepExecutor::kLeader ? deploy_secret(context, stack_, step.kind, request.spec)
+                                                : control::update_secret(context, step.kind, step.id, update);
     };
     CO_TRY(const Command command, co_await writer_.propose(build));
     JsonArray services;
@@ -110,7 +109,7 @@ class StackPreview {
   }
 
   SwarmWriter& writer_;
-  HttpRequest request_;
+  const std::string& stack_;
   const StepExecutor executor_;
 };
 
@@ -122,9 +121,14 @@ Result<> check_step_count(size_t count) {
               "a deployment can have at most " + std::to_string(kMaxDeploymentSteps) + " steps");
 }
 
+void inherit_registry_auth(const HttpRequest& request, std::vector<RequestedStep>& steps) {
+  for (RequestedStep& step : steps)
+    if (step.registry_auth.empty()) step.registry_auth = request.header("x-registry-auth");
+}
+
 Task<Result<std::vector<std::string>>> write_network_step(SwarmWriter& writer, const RequestedStep& step) {
   CO_TRY(NetworkCreateOptions options,
-         parse_network_request(writer.deps(), writer.call().request(), step.spec));
+         parse_network_request(writer.deps(), writer.api_minor_version(), step.spec));
   CO_TRYV(access::check_new_network(writer.rights(), options.network));
   if (!is_cluster_network(options)) co_return options.warnings;
   CO_TRY(const ClusterNetwork network, control::new_network(writer.context(), std::move(options.network)));
@@ -132,9 +136,10 @@ Task<Result<std::vector<std::string>>> write_network_step(SwarmWriter& writer, c
   co_return options.warnings;
 }
 
-Task<Result<JsonObject>> try_step(SwarmWriter& writer, const RequestedStep& step, StepExecutor executor) {
+Task<Result<JsonObject>> try_step(SwarmWriter& writer, const std::string& stack, const RequestedStep& step,
+                                  StepExecutor executor) {
   co_await writer.deps().loop.yield();
-  StackPreview preview(writer, executor);
+  StackPreview preview(writer, stack, executor);
   co_return co_await preview.run(step);
 }
 
@@ -147,14 +152,15 @@ Task<Result<>> handle_stack_preview(ApiDeps& deps, Call& call) {
   call.is_audited = false;
   deps.deployments->on_other_command(call.user_name(), call.arg());
   CO_TRY(const std::string body, co_await call.http.body(kMaxPreviewBytes));
-  CO_TRY(const auto steps, decode_json<std::vector<RequestedStep>>(body));
+  CO_TRY(auto steps, decode_json<std::vector<RequestedStep>>(body));
   CO_TRYV(check_step_count(steps.size()));
-  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
-  writer.begin_dry_run();
+  inherit_registry_auth(call.request(), steps);
+  CO_TRY(const SwarmWriter writer, co_await SwarmWriter::open(deps, call));
+  SwarmWriter trial = writer.begin_dry_run();
   JsonArray results;
   for (const RequestedStep& step : steps)
-    results.push_back(step_result_json(co_await try_step(writer, step, StepExecutor::kClient)));
+    results.push_back(step_result_json(co_await try_step(trial, call.arg(), step, StepExecutor::kClient)));
   co_return co_await call.reply_json(200, results);
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

@@ -1,0 +1,45 @@
+// Turns the steps of a deployment into the leader's plan. It tries and authorizes each of them on a copy of
+// the store, and changes nothing.
+#pragma once
+#include "api/stacks/preview.h"
+
+namespace panal::stacks {
+
+struct DeployRequest {
+  std::vector<RequestedStep> steps;
+  bool is_atomic = false;
+  std::optional<std::string> predecessor;  // the last deployment when the client began to read the stack
+  std::string ticket;                      // its place in the queue, if it has one
+  // These four have no effect until check_results_supported() passes.
+  bool is_awaited = false;
+  bool ignores_ports = false;
+  uint64_t timeout_seconds = 0;
+  std::vector<std::string> verified;  // the names of further services to judge
+};
+template <class A>
+void fields(A& a, DeployRequest& request) {
+  a("Steps", request.steps);
+  a("Atomic", request.is_atomic);
+  a("After", request.predecessor);
+  a("Ticket", request.ticket);
+  a("Wait", request.is_awaited);
+  a("IgnorePorts", request.ignores_ports);
+  a("Timeout", request.timeout_seconds);
+  a("Verify", request.verified);
+}
+// Checks the limits, which need no store.
+Result<> check_deploy_request(const std::string& stack, const DeployRequest& request);
+
+struct PlannedDeployment {
+  DeploymentPlan plan;
+  std::vector<Result<JsonObject>> results;  // one for each step
+  std::set<std::string> services;           // the names of those that are written or removed
+};
+// Fails with all rejections, unless only optional steps are rejected.
+Task<Result<PlannedDeployment>> plan_deployment(const SwarmWriter& writer, std::string stack,
+                                                const DeployRequest& request);
+// Leaves the rejections in the results, and adds to them which services would get no node.
+Task<Result<PlannedDeployment>> preview_deployment(const SwarmWriter& writer, std::string stack,
+                                                   const DeployRequest& request);
+
+}  // namespace panal::stacks
