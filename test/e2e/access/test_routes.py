@@ -13,15 +13,15 @@ OPEN_ROUTES = {
     "shared": "GET /_ping /info /nodes /nodes/{} /panal/page/{*} /panal/whoami /plugins /plugins/{*}/json /swarm /version",
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
         /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/services/{}/verdict /panal/volume-problems
-        /panal/stacks/{}/deployments /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
+        /panal/stacks/{}/deployments /panal/stacks/{}/deployments/{} /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
         /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
     "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes",
     "logs": "GET /containers/{}/logs /services/{}/logs /tasks/{}/logs",
-    "deploy": """GET /distribution/{*}/json /images/get /images/search /images/{*}/attestations /images/{*}/get
+    "deploy": """GET /distribution/{*}/json /images/get /images/search /images/{*}/attestations /images/{*}/get /panal/stacks/{}/queue/{}
         POST /auth /build /build/cancel /configs/create /configs/{}/update /grpc /images/create /images/load /images/{*}/push /images/{*}/tag /networks/create
         /panal/stacks/{}/cancel /panal/stacks/{}/deploy /panal/stacks/{}/deployments/{} /panal/stacks/{}/preview /panal/stacks/{}/rollback /secrets/create /secrets/{}/update /services/create
-        /services/{}/rebalance /services/{}/update /session /volumes/create
-        DELETE /configs/{} /images/{*} /networks/{} /secrets/{} /services/{}""",
+        /panal/stacks/{}/dismiss /panal/stacks/{}/queue /services/{}/rebalance /services/{}/update /session /volumes/create
+        DELETE /configs/{} /images/{*} /networks/{} /panal/stacks/{}/queue/{} /secrets/{} /services/{}""",
     "control": """GET /containers/{}/archive /containers/{}/attach/ws /containers/{}/changes /containers/{}/export /containers/{}/top /exec/{}/json /exec/{}/ws
         /volumes/{}/backup HEAD /containers/{}/archive PUT /containers/{}/archive
         POST /containers/{}/attach /containers/{}/exec /containers/{}/kill /containers/{}/pause /containers/{}/resize /containers/{}/restart /containers/{}/stop
