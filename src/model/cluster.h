@@ -309,6 +309,8 @@ struct Service {
   // pulls, and the API never returns them.
   std::string registry_auth, previous_auth;
   uint64_t spec_version = 0;  // incremented by each change that replaces tasks
+  // The spec_version that must not run, because a stack has returned to a one-time command; 0: none.
+  uint64_t withheld_version = 0;
   std::vector<VirtualIp> vips;
   std::vector<PortConfig> ports;  // as published, with the allocated numbers
   std::optional<UpdateStatus> update;

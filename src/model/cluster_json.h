@@ -459,6 +459,7 @@ void fields(A& a, Service& s) {
   if (A::kReading || s.last_run != WallTime{}) time_field(a, "LastRun", s.last_run);
   if (A::kReading || s.schedule_cursor != WallTime{}) time_field(a, "Scheduled", s.schedule_cursor);
   a.opt("Scaled", s.scaled_replicas);
+  a.opt("Withheld", s.withheld_version);
   a.opt("Followed", s.followed_digest);
   a.opt("RejectedImages", s.rejected_images);
   a.opt("Spreading", s.rebalance);

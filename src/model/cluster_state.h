@@ -33,6 +33,10 @@ bool is_in_restart_grace(const Node& node, WallTime now);
 
 // ---- Services
 
+// Whether the service gets no tasks until its next update.
+inline bool is_run_withheld(const Service& service) {
+  return service.withheld_version != 0 && service.withheld_version == service.spec_version;
+}
 // Whether an update or a rollback is in progress.
 bool is_rollout_active(const Service& service);
 // Whether an update or a rollback was paused by failures.

@@ -78,6 +78,8 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kNoHealthCheck, "no-health-check", "ingress"},
     {ProblemKind::kUpdatePaused, "update-paused", "update"},
     {ProblemKind::kUpdateStuck, "update-stuck", "update"},
+    {ProblemKind::kDeploymentFailed, "deployment-failed", "deployment"},
+    {ProblemKind::kDeploymentOverdue, "deployment-overdue", "deployment"},
     {ProblemKind::kContainer, "container", "containers"},
     {ProblemKind::kContainerPortClosed, "container-port-closed", "containers"},
     {ProblemKind::kImageMissing, "image-missing", "images"},

@@ -79,6 +79,8 @@ enum class ProblemKind {
   kNoHealthCheck,
   kUpdatePaused,
   kUpdateStuck,
+  kDeploymentFailed,
+  kDeploymentOverdue,
   kContainer,
   kContainerPortClosed,
   kImageMissing,

@@ -1,6 +1,7 @@
 #include "model/stack.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "model/enum_names.h"
 
@@ -24,6 +25,17 @@ static constexpr auto kDeploymentModes =
 std::string_view name_of(DeploymentMode mode) { return kDeploymentModes[static_cast<size_t>(mode)]; }
 bool from_name(std::string_view name, DeploymentMode& out) { return find_enum(kDeploymentModes, name, out); }
 
+static constexpr auto kDeploymentResults =
+    std::to_array<std::string_view>({"", "open", "succeeded", "restored", "failed", "superseded"});
+std::string_view name_of(DeploymentResult result) { return kDeploymentResults[static_cast<size_t>(result)]; }
+bool from_name(std::string_view name, DeploymentResult& out) {
+  return find_enum(kDeploymentResults, name, out);
+}
+
+static constexpr auto kAcknowledgments = std::to_array<std::string_view>({"", "received", "dismissed"});
+std::string_view name_of(Acknowledgment value) { return kAcknowledgments[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, Acknowledgment& out) { return find_enum(kAcknowledgments, name, out); }
+
 std::string StepDependency::describe_failure(const std::string& reason) const {
   return "optional dependency \"" + service + "\" failed to start: " + reason;
 }
@@ -33,6 +45,11 @@ Result<> check_can_complete(const ServiceSpec& spec) {
   return fail(Code::kInvalid,
               "service \"" + spec.name +
                   "\" cannot complete, because a swarm restarts its tasks; set deploy.mode: replicated-job");
+}
+
+std::span<const DeploymentStep> StackDeployment::pending_steps() const {
+  const std::span<const DeploymentStep> steps = current_plan().steps;
+  return steps.subspan(std::min<size_t>(undo ? undone_steps : applied_steps, steps.size()));
 }
 
 PANAL_RECORD_MEMBERS(StackHistory);
@@ -49,8 +66,34 @@ std::map<std::string, const RecordedSpec*> StackHistory::specs_of(uint64_t revis
   return out;
 }
 
+const RecordedSpec* StackHistory::find_current(const std::string& service) const {
+  const auto found = std::ranges::find_if(specs, [&service](const RecordedSpec& recorded) {
+    return recorded.last_revision == 0 && recorded.spec.name == service;
+  });
+  return found == specs.end() ? nullptr : &*found;
+}
+
+RecordedSpec* StackHistory::find_current(const std::string& service) {
+  const RecordedSpec* found = std::as_const(*this).find_current(service);
+  return found ? &specs[found - specs.data()] : nullptr;
+}
+
+const StackDeployment* StackHistory::find_deployment(const std::string& id) const {
+  const auto found = std::ranges::find(deployments, id, &StackDeployment::id);
+  return found == deployments.end() ? nullptr : &*found;
+}
+
 bool StackHistory::has_services() const {
   return std::ranges::count(specs, 0, &RecordedSpec::last_revision) > 0;
+}
+
+bool StackHistory::is_latest_deployment(const StackDeployment& deployment) const {
+  const auto is_later = [&deployment](const Revision& revision) {
+    return revision.number > deployment.base_revision && revision.deployment != deployment.id &&
+           (revision.cause == RevisionCause::kDeploy || revision.cause == RevisionCause::kRollback) &&
+           revision.time >= deployment.state_changed;
+  };
+  return last_deployment_id() == deployment.id && std::ranges::none_of(revisions, is_later);
 }
 
 const StackDeployment* StackHistory::active_deployment() const {

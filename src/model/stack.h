@@ -1,6 +1,8 @@
 // A stack is the set of objects that share a namespace label. The swarm keeps the latest revisions of each
 // stack's services. docs/internals/stacks.md describes how they are recorded.
 #pragma once
+#include <span>
+
 #include "base/result.h"
 #include "model/cluster.h"
 
@@ -15,7 +17,7 @@ constexpr const char* kDeploymentHeader = "x-panal-deployment";
 constexpr size_t kMaxRevisions = 10;
 constexpr size_t kRevisionsWithImages = 3;  // the latest ones, whose images are in use
 constexpr size_t kKeptReleases = 3;         // distinct working revisions, which outlast both of these limits
-constexpr size_t kKeptDeployments = 10;
+constexpr size_t kKeptDeployments = 10, kMaxQueuedDeployments = 32;
 constexpr size_t kMaxDeploymentBytes = 32 << 20, kMaxDeploymentSteps = 5000;  // of one request
 
 // Returns an empty string for an object that is in no stack.
@@ -53,6 +55,26 @@ struct Revision {
   bool has_worked = false;      // The leader has seen all of its services work at the same time.
 };
 
+struct StepDependency {
+  std::string service;
+  bool must_complete = false;  // Otherwise, it must be healthy.
+  bool is_optional = false;
+  bool is_order_only = false;  // It only has to be written first, so nothing waits for it.
+
+  // Returns the warning for an optional one.
+  std::string describe_failure(const std::string& reason) const;
+};
+// Fails if the swarm would restart the service's tasks after they have completed.
+Result<> check_can_complete(const ServiceSpec& spec);
+
+// What the tasks of a spec have shown, and its successors must therefore show too.
+struct ReleaseEvidence {
+  bool has_finished = false;         // Otherwise, they have kept running.
+  std::vector<uint16_t> ports = {};  // the TCP ports on which they have listened, in ascending order
+  uint64_t verified_version = 0;     // the Service::spec_version of which all tasks have shown it, or 0
+  bool operator==(const ReleaseEvidence&) const = default;
+};
+
 // A service's spec in consecutive revisions, which therefore store it once.
 struct RecordedSpec {
   ServiceSpec spec;
@@ -61,6 +83,8 @@ struct RecordedSpec {
   uint64_t last_revision = 0;  // 0: the service still has this spec
   bool has_failed = false;     // Its update was paused or rolled back, or its tasks have failed.
   bool has_worked = false;
+  std::vector<StepDependency> dependencies = {};  // as its file declares them
+  std::optional<ReleaseEvidence> evidence = {};
 
   bool is_in(uint64_t revision) const {
     return first_revision <= revision && (last_revision == 0 || revision <= last_revision);
@@ -77,7 +101,7 @@ struct ReplacedVersion {
 enum class DeploymentMode {
   kClientWrites,  // It is atomic, and its client writes each service. Any other write supersedes it.
   kAtomic,        // The leader writes the services, and undoes everything if one fails.
-  kPlain,         // The leader writes the services, and waits only for their dependencies.
+  kPlain,         // The leader writes the services, and the stack's turn ends with the last write.
 };
 std::string_view name_of(DeploymentMode);
 bool from_name(std::string_view, DeploymentMode&);
@@ -86,38 +110,49 @@ bool from_name(std::string_view, DeploymentMode&);
 enum class DeploymentState {
   kSending,   // The leader does not have all of it yet.
   kWatching,  // The leader writes the services and waits for them.
-  kFailed,    // The leader is about to roll back.
+  kFailed,    // The leader undoes it.
   kSucceeded,
   kRolledBack,
   kRollbackFailed,
   kSuperseded,  // Another request has changed or removed the stack, so the leader leaves it alone.
-  kApplied,     // A plain deployment has written all services, which may not work.
+  kApplied,     // It has written all services, which may not work.
   kStopped,     // A plain deployment has not written all services.
 };
 std::string_view name_of(DeploymentState);
 bool from_name(std::string_view, DeploymentState&);
 
-struct StepDependency {
-  std::string service;
-  bool must_complete = false;  // Otherwise, it must be healthy.
-  bool is_optional = false;
-
-  // Returns the warning for an optional one.
-  std::string describe_failure(const std::string& reason) const;
+// What a waiting client gets. It may stay open after the deployment's turn has ended.
+enum class DeploymentResult {
+  kNone,  // It has begun while a manager ran a release before 0.18.0, or its client has written the services.
+  kOpen,
+  kSucceeded,
+  kRestored,  // It has failed, and the earlier specs work again.
+  kFailed,
+  kSuperseded,  // Another request has replaced or removed a service before it was verified.
 };
-// Fails if the swarm would restart the service's tasks after they have completed.
-Result<> check_can_complete(const ServiceSpec& spec);
+std::string_view name_of(DeploymentResult);
+bool from_name(std::string_view, DeploymentResult&);
+
+// Who knows of a deployment's result. It only moves to later values.
+enum class Acknowledgment { kNone, kReceived /* by a waiting client */, kDismissed /* by a person */ };
+std::string_view name_of(Acknowledgment);
+bool from_name(std::string_view, Acknowledgment&);
 
 // The write of one service. Once it is applied, only the name of its spec remains.
 struct DeploymentStep {
   RecordedSpec service;
-  std::vector<StepDependency> dependencies = {};
+  std::vector<StepDependency> dependencies = {};  // those that the write waits for
 };
 
 struct DeploymentPlan {
   std::vector<DeploymentStep> steps = {};
   // The IDs of the services to remove: before another one needs their place, and after the success.
   std::vector<std::string> displaced = {}, pruned = {};
+  std::vector<std::string> judged = {};            // the names of the services that decide the result
+  std::optional<uint64_t> restored_revision = {};  // set for a rollback or an undo; 0: the empty stack
+  bool is_awaited = false;                         // A client waits for the result of a plain deployment.
+  bool ignores_ports = false;
+  uint64_t timeout_seconds = 0;  // from its start; 0: only a lack of progress ends it
 };
 
 struct DeploymentFailure {
@@ -146,10 +181,30 @@ struct StackDeployment {
   DeploymentFailure failure = {};
   bool stops_jobs = false;  // Its rollback does not wait for them.
   std::vector<std::string> warnings = {};
+  DeploymentResult result = DeploymentResult::kNone;
+  Acknowledgment acknowledgment = Acknowledgment::kNone;
+  WallTime deadline = {};                      // It fails then, unless the leader has seen progress.
+  std::vector<std::string> already_down = {};  // the services that did not work at its start
+  std::optional<DeploymentPlan> undo = {};     // set once the undo has begun
+  uint64_t undone_steps = 0;
+  std::string undo_error = {};  // why the restored services do not work
 
+  // Whether it has the stack's turn.
   bool is_active() const { return state <= DeploymentState::kFailed; }
+  bool is_open() const { return is_active() || result == DeploymentResult::kOpen; }
+  // Whether its irreversible steps wait for its success.
+  bool is_awaited() const { return is_atomic() || plan.is_awaited; }
+  // These two refer to the undo once that has begun.
+  const DeploymentPlan& current_plan() const { return undo ? *undo : plan; }
+  std::span<const DeploymentStep> pending_steps() const;
   bool is_atomic() const { return mode != DeploymentMode::kPlain; }
   bool has_plan() const { return mode != DeploymentMode::kClientWrites; }
+};
+
+// A client's place in the queue of a stack. Its deployment gets the same ID.
+struct QueuedDeployment {
+  std::string id, user;
+  WallTime time = {};  // of its arrival, or of the removal of the one before it
 };
 
 struct StackHistory {
@@ -160,14 +215,21 @@ struct StackHistory {
   std::vector<ReplacedVersion> replaced_versions;
   std::vector<ClusterNetwork> removed_networks;  // those that `specs` refer to
   std::vector<StackDeployment> deployments;      // Only the last one can be active.
+  std::vector<QueuedDeployment> queue;
 
   // Returns 0 if there is no revision.
   uint64_t latest() const { return revisions.empty() ? 0 : revisions.back().number; }
   const Revision* find(uint64_t number) const;
   // Returns the specs of a revision by the name of their service.
   std::map<std::string, const RecordedSpec*> specs_of(uint64_t revision) const;
+  // Returns the spec that the service has now, or null.
+  const RecordedSpec* find_current(const std::string& service) const;
+  RecordedSpec* find_current(const std::string& service);
   bool has_services() const;
+  const StackDeployment* find_deployment(const std::string& id) const;
   const StackDeployment* active_deployment() const;
+  // Whether no other deployment or rollback, by any client, has begun since this one.
+  bool is_latest_deployment(const StackDeployment& deployment) const;
   std::string last_deployment_id() const { return deployments.empty() ? "" : deployments.back().id; }
 };
 
@@ -190,6 +252,20 @@ struct DeploymentTransition {
   DeploymentFailure failure = {};
   bool stops_jobs = false;
   std::vector<std::string> warnings = {};
+  // Each of these replaces the deployment's member of the same name, unless it has its default value.
+  DeploymentResult result = DeploymentResult::kNone;
+  Acknowledgment acknowledgment = Acknowledgment::kNone;
+  WallTime deadline = {};
+  std::vector<std::string> already_down = {};
+  std::optional<DeploymentPlan> undo = {};
+  uint64_t undone_steps = 0;
+  std::string undo_error = {};
+};
+
+// Adds the command's author to the queue of a stack, unless that is full, or removes a place.
+struct QueueChange {
+  std::string stack, id;
+  bool is_removal = false;
 };
 
 // What the leader has seen of a stack's latest revision.
@@ -197,6 +273,7 @@ struct StackObservation {
   std::string stack;
   std::vector<std::string> working = {}, failed = {};  // the names of services
   bool is_all_working = false;
+  std::map<std::string, ReleaseEvidence> evidence = {};  // by the name of the service
 };
 
 }  // namespace panal

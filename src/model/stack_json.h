@@ -17,6 +17,19 @@ void fields(A& a, Revision& r) {
   a.opt("Worked", r.has_worked);
 }
 template <class A>
+void fields(A& a, StepDependency& d) {
+  a("Service", d.service);
+  a.opt("Completed", d.must_complete);
+  a.opt("Optional", d.is_optional);
+  a.opt("Started", d.is_order_only);
+}
+template <class A>
+void fields(A& a, ReleaseEvidence& e) {
+  a("Finished", e.has_finished);
+  a.opt("Ports", e.ports);
+  a.opt("Version", e.verified_version);
+}
+template <class A>
 void fields(A& a, RecordedSpec& s) {
   a("Spec", s.spec);
   a.opt("RegistryAuth", s.registry_auth);
@@ -24,6 +37,8 @@ void fields(A& a, RecordedSpec& s) {
   a.opt("Last", s.last_revision);
   a.opt("Failed", s.has_failed);
   a.opt("Worked", s.has_worked);
+  a.opt("DependsOn", s.dependencies);
+  a.opt("Evidence", s.evidence);
 }
 template <class A>
 void fields(A& a, ReplacedVersion& v) {
@@ -31,12 +46,6 @@ void fields(A& a, ReplacedVersion& v) {
   a("ID", v.id);
   a("Successor", v.successor_id);
   a("Last", v.last_revision);
-}
-template <class A>
-void fields(A& a, StepDependency& d) {
-  a("Service", d.service);
-  a.opt("Completed", d.must_complete);
-  a.opt("Optional", d.is_optional);
 }
 template <class A>
 void fields(A& a, DeploymentStep& s) {
@@ -48,6 +57,11 @@ void fields(A& a, DeploymentPlan& p) {
   a.opt("Steps", p.steps);
   a.opt("Displaced", p.displaced);
   a.opt("Pruned", p.pruned);
+  a.opt("Judged", p.judged);
+  if (A::kReading || p.restored_revision) a("Restores", p.restored_revision);
+  a.opt("Awaited", p.is_awaited);
+  a.opt("IgnoresPorts", p.ignores_ports);
+  a.opt("Timeout", p.timeout_seconds);
 }
 template <class A>
 void fields(A& a, DeploymentFailure& f) {
@@ -60,6 +74,29 @@ template <class A>
 void fields(A& a, ConcurrentEdit& e) {
   a.opt("Service", e.service);
   a.opt("Users", e.users);
+}
+// For the members that a deployment and its transitions share since release 0.18.0.
+template <class A, class T>
+void result_fields(A& a, T& t) {
+  if (A::kReading || t.result != DeploymentResult::kNone) a("Result", t.result);
+  if (A::kReading || t.acknowledgment != Acknowledgment::kNone) a("Acknowledgment", t.acknowledgment);
+  if (A::kReading || t.deadline != WallTime{}) time_field(a, "Deadline", t.deadline);
+  a.opt("AlreadyDown", t.already_down);
+  a.opt("Undo", t.undo);
+  a.opt("Undone", t.undone_steps);
+  a.opt("UndoError", t.undo_error);
+}
+template <class A>
+void fields(A& a, QueuedDeployment& q) {
+  a("ID", q.id);
+  a.opt("User", q.user);
+  time_field(a, "Time", q.time);
+}
+template <class A>
+void fields(A& a, QueueChange& c) {
+  a("Stack", c.stack);
+  a("ID", c.id);
+  a.opt("Removal", c.is_removal);
 }
 template <class A>
 void fields(A& a, StackDeployment& d) {
@@ -77,6 +114,7 @@ void fields(A& a, StackDeployment& d) {
   fields(a, d.failure);
   a.opt("StopsJobs", d.stops_jobs);
   a.opt("Warnings", d.warnings);
+  result_fields(a, d);
 }
 template <class A>
 void fields(A& a, StackHistory& h) {
@@ -86,6 +124,7 @@ void fields(A& a, StackHistory& h) {
   a.opt("ReplacedVersions", h.replaced_versions);
   a.opt("RemovedNetworks", h.removed_networks);
   a.opt("Deployments", h.deployments);
+  a.opt("Queue", h.queue);
   // Releases before 0.14.0 have only this member, and only the mode kClientWrites.
   std::optional<StackDeployment> last;
   if (!A::kReading && !h.deployments.empty() && !h.deployments.back().has_plan()) last = h.deployments.back();
@@ -104,6 +143,7 @@ void fields(A& a, DeploymentTransition& t) {
   fields(a, t.failure);
   a.opt("StopsJobs", t.stops_jobs);
   a.opt("Warnings", t.warnings);
+  result_fields(a, t);
 }
 template <class A>
 void fields(A& a, StackObservation& o) {
@@ -111,6 +151,7 @@ void fields(A& a, StackObservation& o) {
   a.opt("Working", o.working);
   a.opt("Failed", o.failed);
   a.opt("AllWorking", o.is_all_working);
+  a.opt("Evidence", o.evidence);
 }
 
 }  // namespace panal

@@ -13,6 +13,7 @@ static void set_deployment_state(StackDeployment& deployment, DeploymentState st
   if (std::exchange(deployment.state, state) != state) deployment.state_changed = time;
   if (deployment.is_active()) return;
   deployment.plan.steps.clear();
+  if (deployment.undo) deployment.undo->steps.clear();
   deployment.edits.clear();
 }
 
@@ -24,10 +25,15 @@ static void record_new_deployment(StackHistory& history, const Command& command)
                        .started = command.time,
                        .last_request = command.time,
                        .state_changed = command.time,
-                       .plan = transition.plan};
+                       .plan = transition.plan,
+                       .result = transition.result};
   const StackDeployment* active = history.active_deployment();
   if (active && (active->has_plan() || next.has_plan())) return;
   if (next.has_plan() && transition.predecessor != history.last_deployment_id()) return;
+  if (next.has_plan() && !history.queue.empty()) {
+    if (history.queue.front().id != next.id) return;
+    history.queue.erase(history.queue.begin());
+  }
 
   if (active) {
     // Its base is the last revision known to work.
@@ -35,38 +41,82 @@ static void record_new_deployment(StackHistory& history, const Command& command)
     next.started = active->started;
     set_deployment_state(history.deployments.back(), DeploymentState::kSuperseded, command.time);
   } else {
-    forget_removed_stack(history);
+    if (!next.plan.restored_revision) forget_removed_stack(history);
     next.base_revision = history.latest();
   }
   if (history.deployments.size() >= kKeptDeployments) history.deployments.erase(history.deployments.begin());
   history.deployments.push_back(std::move(next));
 }
 
-static void mark_steps_applied(StackDeployment& deployment, size_t count) {
-  while (deployment.applied_steps < std::min(count, deployment.plan.steps.size())) {
-    RecordedSpec& service = deployment.plan.steps[deployment.applied_steps++].service;
-    service.spec.name = std::exchange(service, {}).spec.name;
+static void mark_steps_applied(StackHistory& history, DeploymentPlan& plan, uint64_t& applied, size_t count) {
+  // All managers must record the same, and one before 0.18.0 records no dependencies.
+  const bool records_dependencies = history.deployments.back().result != DeploymentResult::kNone;
+  while (applied < std::min(count, plan.steps.size())) {
+    RecordedSpec written = std::exchange(plan.steps[applied].service, {});
+    plan.steps[applied++].service.spec.name = written.spec.name;
+    if (RecordedSpec* current = history.find_current(written.spec.name); current && records_dependencies)
+      current->dependencies = std::move(written.dependencies);
   }
+}
+
+static void add_warnings(StackDeployment& deployment, const DeploymentTransition& transition) {
+  for (const std::string& warning : transition.warnings)
+    if (deployment.warnings.size() < kMaxDeploymentWarnings) deployment.warnings.push_back(warning);
+}
+
+static void record_result(StackDeployment& deployment, const DeploymentTransition& transition) {
+  if (transition.deadline != WallTime{}) deployment.deadline = transition.deadline;
+  if (transition.result <= DeploymentResult::kOpen || deployment.result != DeploymentResult::kOpen) return;
+  deployment.result = transition.result;
+  deployment.undo_error = transition.undo_error;
+  deployment.acknowledgment = Acknowledgment::kNone;
+  if (deployment.failure.message.empty()) deployment.failure = transition.failure;
+}
+
+void change_queue(StackHistory& history, const Command& command) {
+  std::vector<QueuedDeployment>& queue = history.queue;
+  const QueueChange& change = *command.queue_change;
+  const auto place = std::ranges::find(queue, change.id, &QueuedDeployment::id);
+  if (!change.is_removal && place == queue.end() && queue.size() < kMaxQueuedDeployments)
+    queue.push_back({change.id, command.author.user, command.time});
+  else if (change.is_removal && place != queue.end())
+    if (const auto next = queue.erase(place); next == queue.begin() && next != queue.end())
+      next->time = command.time;
 }
 
 void advance_deployment(StackHistory& history, const Command& command) {
   using enum DeploymentState;
   const DeploymentTransition& transition = *command.transition;
-  if (transition.state == kSending) return record_new_deployment(history, command);
-  if (!history.active_deployment()) return;
-  StackDeployment& deployment = history.deployments.back();
-  if (deployment.id != transition.id || deployment.mode != transition.mode ||
-      transition.state < deployment.state)
+  const bool is_acknowledgment = transition.acknowledgment != Acknowledgment::kNone;
+  if (transition.state == kSending && !is_acknowledgment) return record_new_deployment(history, command);
+  // A client that writes the services may have used its ID before.
+  const auto found = std::ranges::find(history.deployments.rbegin(), history.deployments.rend(),
+                                       transition.id, &StackDeployment::id);
+  if (found == history.deployments.rend() || found->mode != transition.mode) return;
+  StackDeployment& deployment = *found;
+  if (is_acknowledgment) {
+    deployment.acknowledgment = std::max(deployment.acknowledgment, transition.acknowledgment);
     return;
+  }
+  if (!deployment.is_active()) {
+    if (deployment.result != DeploymentResult::kOpen || transition.state != deployment.state) return;
+    add_warnings(deployment, transition);
+    return record_result(deployment, transition);
+  }
+  if (transition.state < deployment.state) return;
 
   if (deployment.has_plan() && deployment.state == kSending) deployment.plan = transition.plan;
-  mark_steps_applied(deployment, transition.applied_steps);
+  if (transition.undo) deployment.undo = transition.undo;
+  if (!transition.already_down.empty()) deployment.already_down = transition.already_down;
+  mark_steps_applied(history, deployment.plan, deployment.applied_steps, transition.applied_steps);
+  if (deployment.undo)
+    mark_steps_applied(history, *deployment.undo, deployment.undone_steps, transition.undone_steps);
   if (transition.state > deployment.state && !transition.failure.message.empty())
     deployment.failure = transition.failure;
   if (transition.failure.output) deployment.failure.output = transition.failure.output;
   deployment.stops_jobs |= transition.stops_jobs;
-  for (const std::string& warning : transition.warnings)
-    if (deployment.warnings.size() < kMaxDeploymentWarnings) deployment.warnings.push_back(warning);
+  add_warnings(deployment, transition);
+  record_result(deployment, transition);
   set_deployment_state(deployment, transition.state, command.time);
 
   if (transition.state == kWatching || transition.state == kSucceeded || transition.state == kApplied) return;

@@ -6,6 +6,8 @@ namespace panal {
 
 // Applies `command.transition`.
 void advance_deployment(StackHistory& history, const Command& command);
+// Applies `command.queue_change`.
+void change_queue(StackHistory& history, const Command& command);
 // Notes a write that does not come from the leader's deployment, before the history has it. `service` is null
 // if it leaves the stack.
 void note_write_in_deployment(StackHistory& history, const std::string& name, const Service* service,

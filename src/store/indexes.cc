@@ -1,5 +1,7 @@
 #include "store/indexes.h"
 
+#include <algorithm>
+
 namespace panal {
 
 PANAL_RECORD_MEMBERS(Indexes);
@@ -82,8 +84,10 @@ void Indexes::for_each_key(Kind, const ClusterVolume& v, const Visit& visit) {
 void Indexes::for_each_key(Kind, const StackHistory& history, const Visit& visit) {
   if (history.active_deployment())
     visit(deploying_stacks, "");
-  else if (!history.has_services())
+  else if (!history.has_services() && history.queue.empty())
     visit(removed_stacks, "");
+  if (!history.queue.empty() || std::ranges::any_of(history.deployments, &StackDeployment::is_open))
+    visit(watched_stacks, "");
 }
 
 void Indexes::merge(Indexes& other) {
@@ -109,6 +113,7 @@ void Indexes::merge(Indexes& other) {
   services_by_stack.merge(other.services_by_stack);
   deploying_stacks.merge(other.deploying_stacks);
   removed_stacks.merge(other.removed_stacks);
+  watched_stacks.merge(other.watched_stacks);
 }
 
 }  // namespace panal

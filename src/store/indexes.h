@@ -69,6 +69,7 @@ struct Indexes {
   Index services_by_stack;
   // Plain sets of the stacks with an active deployment, and of the others that have no service left.
   Index deploying_stacks, removed_stacks;
+  Index watched_stacks;  // a plain set of those with an open deployment or a queue
 
   // Returns the port's key in `services_by_port`, such as "tcp/8080".
   static std::string published_key(const PortConfig& port);

@@ -67,7 +67,7 @@ Result<> check_no_deployment_needs(const Store& store, const std::string& id) {
     const auto is_needed_by_undo = [&](const RecordedSpec& recorded) {
       return deployment.is_atomic() && recorded.is_in(deployment.base_revision) && needs(recorded);
     };
-    if (std::ranges::any_of(deployment.plan.steps, needs, &DeploymentStep::service) ||
+    if (std::ranges::any_of(deployment.pending_steps(), needs, &DeploymentStep::service) ||
         std::ranges::any_of(history.specs, is_needed_by_undo))
       return fail(Code::kInvalid,
                   id + " is in use by the deployment of stack " + stack + ", which is in progress");

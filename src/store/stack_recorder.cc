@@ -1,6 +1,7 @@
 #include "store/stack_recorder.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/text.h"
 #include "model/cluster_state.h"
@@ -39,11 +40,13 @@ StackHistory stack_history(const Store& store, const std::string& stack) {
 
 namespace {
 
-RecordedSpec* find_current_spec(StackHistory& history, const std::string& service) {
-  const auto found = std::ranges::find_if(history.specs, [&service](const RecordedSpec& recorded) {
-    return recorded.last_revision == 0 && recorded.spec.name == service;
-  });
-  return found == history.specs.end() ? nullptr : &*found;
+// A scale or a rollback repeats a release, so its tasks must show the same again.
+std::optional<ReleaseEvidence> find_evidence_of_release(const StackHistory& history,
+                                                        const ServiceSpec& spec) {
+  for (const RecordedSpec& earlier : std::views::reverse(history.specs))
+    if (earlier.evidence && earlier.spec.name == spec.name && is_same_release(earlier.spec, spec))
+      return earlier.evidence;
+  return std::nullopt;
 }
 
 // Records one command. The store still has the services from before it.
@@ -62,6 +65,8 @@ class StackRecorder {
     }
     if (command_.transition && !find_manager_without_history(store_))
       advance_deployment(edit(command_.transition->stack), command_);
+    if (command_.queue_change && !find_manager_without_history(store_))
+      change_queue(edit(command_.queue_change->stack), command_);
     for (const StackObservation& observation : command_.stack_observations) record_observation(observation);
     for (const std::string& stack : grown_) drop_old_revisions(store_.stacks.at(stack));
     for (const std::string& stack : edited_) {
@@ -98,8 +103,9 @@ class StackRecorder {
       const bool has_failure = !history.deployments.empty() && history.deployments.back().has_plan() &&
                                history.deployments.back().state == DeploymentState::kRolledBack &&
                                history.deployments.back().base_revision == 0;
-      if (has_elapsed(command_.time, history.meta.updated,
-                      has_failure ? kFailedStackRetention : kRemovedStackRetention))
+      if (has_elapsed(
+              command_.time, history.meta.updated,
+              has_failure || is_pruned_to_nothing(history) ? kFailedStackRetention : kRemovedStackRetention))
         drop(stack);
     }
   }
@@ -171,12 +177,14 @@ class StackRecorder {
     StackHistory& history = edit(observation.stack);
     for (const auto* names : {&observation.working, &observation.failed})
       for (const std::string& name : *names)
-        if (RecordedSpec* recorded = find_current_spec(history, name)) {
+        if (RecordedSpec* recorded = history.find_current(name)) {
           recorded->has_failed = names == &observation.failed;
           // Once a spec has written data, a later crash must not send an undo further back.
           recorded->has_worked = !recorded->has_failed ||
                                  (recorded->has_worked && !recorded->spec.task.container.mounts.empty());
         }
+    for (const auto& [name, evidence] : observation.evidence)
+      if (RecordedSpec* recorded = history.find_current(name)) recorded->evidence = evidence;
     if (observation.is_all_working && !history.revisions.empty()) history.revisions.back().has_worked = true;
   }
 
@@ -193,7 +201,7 @@ class StackRecorder {
   // A service's rollback takes over the ID of the deployment that failed. The rest of that deployment then
   // extends the same revision, so that the previous good revision is still the one before the deployment.
   static Revision automatic_revision(StackHistory& history, const Service& service) {
-    RecordedSpec* failed = find_current_spec(history, service.spec.name);
+    RecordedSpec* failed = history.find_current(service.spec.name);
     if (!failed || !is_rolling_back(service)) return {.cause = RevisionCause::kFollowTag};
     failed->has_failed = true;
     const Revision* origin = history.find(failed->first_revision);
@@ -206,7 +214,7 @@ class StackRecorder {
     StackHistory& history = edit(stack);
     if (history.active_deployment() && history.last_deployment_id() == command_.author.deployment)
       history.deployments.back().last_request = command_.time;
-    RecordedSpec* recorded = find_current_spec(history, service.spec.name);
+    RecordedSpec* recorded = history.find_current(service.spec.name);
     if (!recorded) return;
     recorded->spec = service.spec;
     recorded->registry_auth = service.registry_auth;
@@ -219,8 +227,9 @@ class StackRecorder {
     if (extended_.insert(history.meta.id).second && !extends_latest(history, revision)) {
       forget_removed_stack(history);
       // The leader prunes on behalf of the deployment's user.
-      if (command_.transition && revision.cause == RevisionCause::kDeploy && history.active_deployment())
-        revision.user = history.active_deployment()->user;
+      if (command_.transition && revision.cause == RevisionCause::kDeploy)
+        if (const StackDeployment* deployment = history.find_deployment(command_.transition->id))
+          revision.user = deployment->user;
       revision.number = history.latest() + 1;
       revision.time = command_.time;
       history.revisions.push_back(std::move(revision));
@@ -234,7 +243,7 @@ class StackRecorder {
                 const Revision& revision) {
     if (!command_.transition) note_write_in_deployment(history, name, service, revision, command_.time);
     open_revision(history, revision);
-    RecordedSpec* current = find_current_spec(history, name);
+    RecordedSpec* current = history.find_current(name);
     std::optional<RecordedSpec> next;
     if (service) {
       next = {service->spec, service->registry_auth, history.latest()};
@@ -243,6 +252,10 @@ class StackRecorder {
                            return earlier.has_worked && earlier.spec.name == service->spec.name &&
                                   is_same_in_history(earlier.spec, service->spec);
                          });
+      if (current) next->dependencies = current->dependencies;
+      if (revision.cause != RevisionCause::kDeploy)
+        next->evidence = find_evidence_of_release(history, service->spec);
+      if (next->evidence && !current) next->evidence->verified_version = 0;  // The versions start again.
     }
 
     if (current && current->first_revision == history.latest())

@@ -9,7 +9,7 @@ namespace panal {
 // How long the history of a stack outlives its last service. A deployment that removes all services and
 // creates others continues it.
 constexpr Duration kRemovedStackRetention = std::chrono::minutes(10);
-// The same for a stack whose first deployment was undone, so that its user can learn why.
+// The same for a stack that a deployment or its undo has emptied, so that its user can learn why, or return.
 constexpr Duration kFailedStackRetention = std::chrono::hours(24);
 
 // Updates `store.stacks` for a command that has passed its checks and is about to be written.

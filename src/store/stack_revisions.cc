@@ -50,7 +50,7 @@ static bool are_revisions_equal(const StackHistory& history, uint64_t earlier, u
          find_changed_versions(history, earlier, later).empty();
 }
 
-static bool introduces_failure(const StackHistory& history, const Revision& revision) {
+bool introduces_failure(const StackHistory& history, const Revision& revision) {
   return revision.is_undone || std::ranges::any_of(history.specs, [&revision](const RecordedSpec& recorded) {
            return recorded.has_failed && recorded.first_revision == revision.number;
          });
@@ -81,8 +81,50 @@ static bool is_whole_revision(const StackHistory& history, uint64_t number) {
                              [number](const RecordedSpec& recorded) { return recorded.is_in(number); });
 }
 
+static bool is_only_adjusted(ServiceSpec a, ServiceSpec b) {
+  for (ContainerSpec* container : {&a.task.container, &b.task.container})
+    for (auto* references : {&container->secrets, &container->configs})
+      for (NamedReference& reference : *references) reference.id.clear();
+  return is_same_release(std::move(a), b);
+}
+
+// Returns the revision with which the release of each revision has begun.
+static std::map<uint64_t, uint64_t> find_release_starts(const StackHistory& history) {
+  std::map<uint64_t, uint64_t> starts;
+  uint64_t before = 0;
+  for (const Revision& revision : history.revisions) {
+    const bool is_adjustment = before != 0 && revision.cause == RevisionCause::kUpdate &&
+                               are_revisions_equal(history, before, revision.number, is_only_adjusted);
+    starts[revision.number] = is_adjustment ? starts[before] : revision.number;
+    before = revision.number;
+  }
+  return starts;
+}
+
+// Returns the starts of the current release, and of the earlier ones that it repeats.
+static std::set<uint64_t> find_current_releases(const StackHistory& history,
+                                                const std::map<uint64_t, uint64_t>& starts) {
+  const uint64_t current = starts.at(history.latest());
+  std::set<uint64_t> releases = {current};
+  for (const auto& [number, start] : starts)
+    if (start != current && are_revisions_equal(history, number, current, is_same_in_history))
+      releases.insert(start);
+  return releases;
+}
+
+bool is_pruned_to_nothing(const StackHistory& history) {
+  if (history.has_services() || history.revisions.empty()) return false;
+  const Revision& latest = history.revisions.back();
+  const StackDeployment* deployment = history.find_deployment(latest.deployment);
+  return latest.cause == RevisionCause::kDeploy && deployment &&
+         deployment->result != DeploymentResult::kNone;
+}
+
 uint64_t previous_revision(const StackHistory& history) {
-  uint64_t equal = 0, no_worse = 0;
+  if (!history.has_services() && !is_pruned_to_nothing(history)) return 0;
+  const std::map<uint64_t, uint64_t> starts = find_release_starts(history);
+  const std::set<uint64_t> current_releases = find_current_releases(history, starts);
+  uint64_t no_worse = 0, adjusted = 0, equal = 0;
   for (const Revision& revision : std::views::reverse(history.revisions)) {
     const uint64_t number = revision.number;
     if (number == history.latest() || introduces_failure(history, revision) ||
@@ -92,14 +134,14 @@ uint64_t previous_revision(const StackHistory& history) {
       return recorded.has_failed && recorded.last_revision != 0 && recorded.is_in(number);
     };
     const bool is_equal = are_revisions_equal(history, number, history.latest(), is_same_in_history);
-    if (!has_revision_failed(history, revision)) {
-      if (!is_equal) return number;
-      equal = std::max(equal, number);
-    } else if (!is_equal && std::ranges::none_of(history.specs, brings_failure_back)) {
-      no_worse = std::max(no_worse, number);  // A service that has always failed must not block a rollback.
-    }
+    const bool is_other_release = !is_equal && !current_releases.contains(starts.at(number));
+    const bool has_failed = has_revision_failed(history, revision);
+    if (has_failed && (is_equal || std::ranges::any_of(history.specs, brings_failure_back))) continue;
+    if (is_other_release && !has_failed) return number;
+    uint64_t& best = is_other_release ? no_worse : is_equal ? equal : adjusted;
+    best = std::max(best, number);
   }
-  return no_worse != 0 ? no_worse : equal;
+  return no_worse != 0 ? no_worse : adjusted != 0 ? adjusted : equal;
 }
 
 // Returns the latest `count` revisions, the newest one of each kept release, and the target of an undo.
@@ -135,13 +177,12 @@ static bool is_in_any_revision(const RecordedSpec& recorded, const std::set<uint
 std::vector<const RecordedSpec*> specs_with_images(const Store& store) {
   std::vector<const RecordedSpec*> specs;
   for (const auto& [stack, history] : store.stacks) {
-    if (store.indexes.removed_stacks.members().contains(stack)) continue;
+    if (store.indexes.removed_stacks.members().contains(stack) && !is_pruned_to_nothing(history)) continue;
     const std::set<uint64_t> revisions = revisions_with_images(history);
     for (const RecordedSpec& recorded : history.specs)
       if (recorded.last_revision != 0 && is_in_any_revision(recorded, revisions)) specs.push_back(&recorded);
     if (const StackDeployment* active = history.active_deployment())
-      for (size_t i = active->applied_steps; i < active->plan.steps.size(); ++i)
-        specs.push_back(&active->plan.steps[i].service);
+      for (const DeploymentStep& step : active->pending_steps()) specs.push_back(&step.service);
   }
   return specs;
 }

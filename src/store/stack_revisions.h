@@ -15,9 +15,17 @@ std::string find_earlier_version(const StackHistory& history, std::string id, ui
 // Returns the names of the secrets and configs whose content differs between two revisions.
 std::set<std::string> find_changed_versions(const StackHistory& history, uint64_t earlier, uint64_t later);
 
-// Whether the revision was undone, or has a spec that is known to fail.
+// Whether the revision was undone, or has added a spec that has failed.
+bool introduces_failure(const StackHistory& history, const Revision& revision);
+// Whether it introduces a failure, or has a spec that has never worked and has failed.
 bool has_revision_failed(const StackHistory& history, const Revision& revision);
-// Returns the default target of a rollback, or 0.
+// Whether the last deployment has removed all services, as opposed to `stack rm`.
+bool is_pruned_to_nothing(const StackHistory& history);
+// Returns the default target of a rollback, or 0. It is the first of these that has not failed:
+//
+// 1. The last revision of an earlier release. A scale or new content of a secret is no release.
+// 2. One that has only failures that the stack still has.
+// 3. An earlier revision of the current release, which may equal the latest.
 uint64_t previous_revision(const StackHistory& history);
 
 // Returns the revisions whose images are in use.

@@ -121,6 +121,7 @@ void fields(A& a, Command& c) {
   if (!has_plan) a.opt("atomic", c.transition);
   if (has_plan || !c.transition) a.opt("transition", c.transition);
   a.opt("observed", c.stack_observations);
+  a.opt("queue", c.queue_change);
 }
 
 std::string encode(const Command& command) { return encode_json(command); }

@@ -40,9 +40,10 @@ struct Command {
   Author author;
   std::optional<DeploymentTransition> transition;
   std::vector<StackObservation> stack_observations;
+  std::optional<QueueChange> queue_change;
   void put(Kind kind, Object object, std::optional<uint64_t> base_version = std::nullopt);
   void remove(Kind kind, std::string id);
-  bool empty() const { return changes.empty() && !transition && stack_observations.empty(); }
+  bool empty() const { return changes.empty() && !transition && stack_observations.empty() && !queue_change; }
 };
 std::string encode(const Command& command);
 Result<Command> decode_command(const std::string& bytes);
