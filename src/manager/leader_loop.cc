@@ -14,7 +14,6 @@ static constexpr Duration kMaxIdleTime = 2s;
 static constexpr Duration kBatchDelay = 10ms;  // Lets updates that arrive together share an iteration.
 static constexpr Duration kCommitRetryDelay = 100ms;
 static constexpr Duration kPolicyInterval = 1s;
-static constexpr Duration kDeploymentInterval = 250ms;
 static constexpr Duration kKeyCheckInterval = 1min;
 // The shortest pause of the leader after which a healthy node can appear to have timed out.
 static constexpr Duration kMinStall = kMinHeartbeatTimeout - kHeartbeatInterval;
@@ -113,7 +112,8 @@ Task<void> LeaderLoop::run() {
 void LeaderLoop::begin_term() {
   planner_ = std::make_unique<Planner>(store());
   planner_->watch(deps_.raft.mutable_store());
-  deployments_ = std::make_unique<DeploymentRunner>(std::bind_front(&Proposer::authorize, &deps_.proposer));
+  deployments_ = std::make_unique<stacks::DeploymentRunner>(
+      std::bind_front(&Proposer::authorize, &deps_.proposer), deps_.loop.wall_now());
   term_start_ = deps_.loop.now();
   last_node_check_ = term_start_;
   deps_.nodes.begin_term(term_start_);
@@ -221,9 +221,11 @@ Command LeaderLoop::next_command(WallTime now) {
 }
 
 Command LeaderLoop::run_deployments(WallTime now) {
-  if (!store().indexes.deploying_stacks.members().empty())
-    next_plan_at_ = std::min(next_plan_at_.value_or(WallTime::max()), now + kDeploymentInterval);
-  return deployments_->next_command({store(), deps_.entropy, now}, {deps_.facts, deps_.served_ports});
+  Command command =
+      deployments_->next_command({store(), deps_.entropy, now}, {deps_.facts, deps_.served_ports});
+  if (const std::optional<WallTime> check = deployments_->next_check())
+    next_plan_at_ = std::min(next_plan_at_.value_or(*check), *check);
+  return command;
 }
 
 // Runs the label policies, such as autoscaling, and returns their changes.

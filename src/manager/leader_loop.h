@@ -23,7 +23,9 @@
 
 namespace panal {
 
+namespace stacks {
 class DeploymentRunner;
+}
 
 // Resolves an image tag to a digest of the form "sha256:...", and to the platforms of that image.
 using DigestResolver = std::function<Task<Result<ResolvedImage>>(std::string image, std::string registry_auth,
@@ -82,10 +84,10 @@ class LeaderLoop {
   CancelToken stop_;
   ImagePrefetcher prefetcher_;
   TransportController transport_controller_;
-  std::unique_ptr<Planner> planner_;               // Null unless the loop is running.
-  std::unique_ptr<DeploymentRunner> deployments_;  // Likewise.
-  bool has_known_leader_ = false;                  // since this manager started
-  std::optional<MonoTime> leaderless_since_;       // unset while a leader is known
+  std::unique_ptr<Planner> planner_;                       // Null unless the loop is running.
+  std::unique_ptr<stacks::DeploymentRunner> deployments_;  // Likewise.
+  bool has_known_leader_ = false;                          // since this manager started
+  std::optional<MonoTime> leaderless_since_;               // unset while a leader is known
   MonoTime term_start_;
   MonoTime last_node_check_;
   std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.

@@ -138,7 +138,14 @@ static void select_global_slots(ServiceSlots& slots) {
     if (!slots.draft.node(id)) slots.remove_slot(slot);
 }
 
+static void stop_all_tasks(ServiceSlots& slots) {
+  for (auto& [key, slot] : slots.all)
+    for (const auto* task : TaskList(slot.tasks))
+      if (should_run(*task)) slots.stop_task(slot, *task);
+}
+
 static void reconcile_service(ServiceSlots& slots) {
+  if (is_run_withheld(slots.service)) return stop_all_tasks(slots);
   if (slots.service.spec.mode == ServiceMode::kGlobal)
     select_global_slots(slots);
   else

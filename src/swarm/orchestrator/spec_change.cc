@@ -80,8 +80,13 @@ void start_job_run(Service& job, WallTime now) {
   job.last_run = now;
 }
 
-void withhold_job_run(Service& service) {
-  if (!has_schedule(service.spec)) service.last_run = {};
+void withhold_run(Service& service) {
+  if (!is_job(service.spec.mode)) {
+    service.withheld_version = service.spec_version;
+    service.update.reset();
+  } else if (!has_schedule(service.spec)) {
+    service.last_run = {};
+  }
 }
 
 void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
@@ -128,6 +133,7 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
       !produce_same_tasks(service.spec.task, service.spec.ports, next.task, next.ports);
   const bool is_unfinished = has_unfinished_update(service);
 
+  if (next.replicas != service.spec.replicas) service.withheld_version = 0;
   note_image_change(service, next, change);
   init_autoscaling(service, next);  // This may change next.replicas.
   ServiceSpec before = std::exchange(service.spec, std::move(next));

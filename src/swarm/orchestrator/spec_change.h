@@ -23,8 +23,8 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
 // Rolls back a failed update, including the registry credentials. The service then has no previous spec.
 void roll_back_service(Service& service, std::string reason, WallTime now);
 
-// Keeps a job without a schedule from running until its next update.
-void withhold_job_run(Service& service);
+// Keeps a one-time command, or a job without a schedule, from running until its next update.
+void withhold_run(Service& service);
 // Starts the job's next iteration.
 void start_job_run(Service& job, WallTime now);
 

@@ -1,9 +1,11 @@
 #include "swarm/spec/feature_gates.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/text.h"
 #include "base/version.h"
+#include "model/cluster_state.h"
 #include "model/loopback_ports.h"
 #include "model/traefik_entry_points.h"
 #include "model/users.h"
@@ -189,6 +191,15 @@ static std::string feature_in_use(const Store& store, const Release& release) {
   return {};
 }
 
+// Whether a deployment that only release 0.18.0 can carry out has a turn, or waits for one.
+static bool uses_results(const Store& store) {
+  return std::ranges::any_of(store.indexes.watched_stacks.members(), [&store](const std::string& stack) {
+    const StackHistory& history = store.stacks.at(stack);
+    const StackDeployment* active = history.active_deployment();
+    return !history.queue.empty() || (active && active->result != DeploymentResult::kNone);
+  });
+}
+
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
@@ -201,6 +212,11 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
     return unsupported_error(hostname, version, "the current format of users, backups and alerts");
   if (parse_release(version) < kRelease14 && !store.indexes.deploying_stacks.members().empty())
     return unsupported_error(hostname, version, "the deployment that is in progress");
+  if (parse_release(version) < kRelease18 && uses_results(store))
+    return unsupported_error(hostname, version, "the deployment that is in progress");
+  if (parse_release(version) < kRelease18 &&
+      std::ranges::any_of(std::views::values(store.services), is_run_withheld))
+    return unsupported_error(hostname, version, "one-time commands that a rollback has restored");
   if (parse_release(version) < kRelease15 && store.cluster.floating_address)
     return unsupported_error(hostname, version, kFloatingAddressFeature);
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())

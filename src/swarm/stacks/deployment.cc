@@ -3,19 +3,22 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 
-#include "model/cluster_state.h"
+#include "store/stack_recorder.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
 #include "swarm/spec/feature_gates.h"
-#include "swarm/spec/policies.h"
-#include "swarm/verdict/service_verdict.h"
+#include "swarm/stacks/undo.h"
 
-namespace panal::control {
+namespace panal::stacks {
 
 Result<> check_deployments_supported(const Store& store) {
-  const auto checked = check_managers_support(store, "deployments by the leader", kRelease14);
-  return checked ? checked : fail(Code::kUnsupported, checked.error().message);
+  return check_managers_support(store, "deployments by the leader", kRelease14);
+}
+
+Result<> check_results_supported(const Store& store) {
+  return check_managers_support(store, "the queue and the results of deployments", kRelease18);
 }
 
 const StackDeployment* find_active_deployment(const Store& store, const std::string& stack) {
@@ -23,13 +26,19 @@ const StackDeployment* find_active_deployment(const Store& store, const std::str
   return history == store.stacks.end() ? nullptr : history->second.active_deployment();
 }
 
-Result<> check_stack_is_idle(const Store& store, const std::string& stack) {
-  const StackDeployment* active = find_active_deployment(store, stack);
-  if (!active) return {};
-  return fail(
-      Code::kConflict,
-      fmt::format("a deployment of stack {0}{1} is in progress: wait for it, or run: panal stack cancel {0}",
-                  stack, active->user.empty() ? "" : " by user " + active->user));
+Result<> check_stack_is_idle(const Store& store, const std::string& stack, const std::string& ticket) {
+  const auto history = store.stacks.find(stack);
+  if (history == store.stacks.end()) return {};
+  const auto by = [](const std::string& user) { return user.empty() ? "" : " by user " + user; };
+  if (const StackDeployment* active = history->second.active_deployment())
+    return fail(Code::kConflict,
+                fmt::format("a deployment of stack {0}{1} is in progress: wait for it; its user or an admin "
+                            "can end it with: panal stack cancel {0}",
+                            stack, by(active->user)));
+  const std::vector<QueuedDeployment>& queue = history->second.queue;
+  if (queue.empty() || queue.front().id == ticket) return {};
+  return fail(Code::kConflict, fmt::format("a deployment of stack {}{} is in progress: wait for it", stack,
+                                           by(queue.front().user)));
 }
 
 Result<> check_is_sending(const Store& store, const std::string& stack, const std::string& id) {
@@ -47,10 +56,12 @@ Command move_deployment(const Context& context, const std::string& stack, const 
   return command;
 }
 
-Command begin_deployment(const Context& context, const std::string& stack, const std::string& id,
-                         DeploymentMode mode, const std::string& predecessor) {
-  Command command = move_deployment(context, stack, {.id = id, .mode = mode}, DeploymentState::kSending);
-  command.transition->predecessor = predecessor;
+Command begin_deployment(const Context& context, const std::string& stack, const DeploymentStart& start) {
+  Command command =
+      move_deployment(context, stack, {.id = start.id, .mode = start.mode}, DeploymentState::kSending);
+  command.transition->predecessor = start.predecessor;
+  command.transition->plan.restored_revision = start.restored_revision;
+  if (check_results_supported(context.store)) command.transition->result = DeploymentResult::kOpen;
   return command;
 }
 
@@ -63,18 +74,69 @@ Command fail_deployment(const Context& context, const std::string& stack, const 
   return command;
 }
 
-// Unlike find_secret(), it does not take the name for the prefix of an ID.
-static const SecretObject* find_named_secret(const Store& store, Kind kind, const std::string& name) {
-  const auto& ids =
-      (kind == Kind::kSecret ? store.indexes.secrets_by_name : store.indexes.configs_by_name)(name);
-  return ids.empty() ? nullptr : &secret_table(store, kind).at(*ids.begin());
+const StackDeployment* find_cancellable_deployment(const Store& store, const std::string& stack) {
+  const auto history = store.stacks.find(stack);
+  if (history == store.stacks.end() || history->second.deployments.empty()) return nullptr;
+  const StackDeployment& last = history->second.deployments.back();
+  return last.is_active() || (last.is_open() && last.is_awaited()) ? &last : nullptr;
 }
 
-Result<Command> deploy_secret(const Context& context, const std::string& stack, Kind kind, SecretSpec spec) {
+Result<Command> cancel_deployment(const Context& context, const std::string& stack,
+                                  const StackDeployment& deployment, std::string reason, RunningJobs jobs) {
+  if (!deployment.is_active()) {
+    Command command = move_deployment(context, stack, deployment, deployment.state);
+    command.transition->result = DeploymentResult::kFailed;
+    command.transition->failure = {std::move(reason)};
+    return command;
+  }
+  if (deployment.undo && deployment.pending_steps().empty()) {
+    Command command = move_deployment(context, stack, deployment, DeploymentState::kRolledBack);
+    command.author.restored_revision = deployment.undo->restored_revision;
+    command.transition->result = DeploymentResult::kFailed;
+    command.transition->undo_error = "they were not verified, because " + reason;
+    return command;
+  }
+  if (const Service* job = find_running_job(context.store, context.store.stacks.at(stack), context.now);
+      job && deployment.is_atomic() && jobs == RunningJobs::kSpare)
+    return fail(Code::kConflict,
+                "the job " + job->spec.name +
+                    " is running, and a rollback may interrupt it: wait for it, or add --force");
+  Command command = fail_deployment(context, stack, deployment, {std::move(reason)});
+  command.transition->stops_jobs = jobs == RunningJobs::kStop;
+  return command;
+}
+
+// A failure stays a problem while later deployments are open.
+static const StackDeployment* find_deployment_to_dismiss(const StackHistory& history) {
+  for (const StackDeployment& deployment : std::views::reverse(history.deployments)) {
+    if (deployment.result == DeploymentResult::kSucceeded ||
+        deployment.acknowledgment == Acknowledgment::kDismissed)
+      break;
+    if (deployment.result == DeploymentResult::kFailed || deployment.result == DeploymentResult::kRestored)
+      return &deployment;
+  }
+  return history.find_deployment(history.last_deployment_id());
+}
+
+Result<Command> acknowledge_deployment(const Context& context, const std::string& stack,
+                                       const std::string& id, Acknowledgment acknowledgment) {
+  const StackHistory history = stack_history(context.store, stack);
+  const StackDeployment* deployment =
+      id.empty() ? find_deployment_to_dismiss(history) : history.find_deployment(id);
+  if (!deployment || deployment->result == DeploymentResult::kNone)
+    return fail(Code::kNotFound, "stack " + stack + " has no deployment to dismiss");
+  Command command = move_deployment(context, stack, *deployment, deployment->state);
+  command.transition->acknowledgment = acknowledgment;
+  return command;
+}
+
+Result<Command> deploy_secret(const Context& context, const std::string& stack, Kind kind,
+                              control::SecretSpec spec) {
   const SecretObject* current = find_named_secret(context.store, kind, spec.name);
-  if (!current) return create_secret(context, kind, spec);
+  if (!current) return control::create_secret(context, kind, spec);
   // To an update, no data means that the content stays.
-  if (spec.data.empty()) return invalid_argument(fmt::format("{} data must be larger than 0", name_of(kind)));
+  if (spec.data.empty())
+    return control::invalid_argument(fmt::format("{} data must be larger than 0", name_of(kind)));
   const bool has_new_content = base64_decode(spec.data) != current->data;
   // Any other object may have users that do not expect a change.
   if (stack_of(current->labels) == stack) {
@@ -85,7 +147,7 @@ Result<Command> deploy_secret(const Context& context, const std::string& stack, 
   if (!has_new_content && spec.labels == current->labels) return Command();
   const bool is_immutable = has_new_content && !spec.labels.contains(kVersionsLabel);
   Result<Command> command =
-      update_secret(context, kind, current->meta.id, {current->meta.version, std::move(spec)});
+      control::update_secret(context, kind, current->meta.id, {current->meta.version, std::move(spec)});
   if (!command && is_immutable)
     command.error().message += "; to deploy different content, give it a new name in the Compose file";
   return command;
@@ -97,19 +159,17 @@ void hold_back_services(Command& command, const std::set<std::string>& names) {
   });
 }
 
-void refer_to_current_versions(const Store& store, ContainerSpec& container) {
-  for (const Kind kind : {Kind::kSecret, Kind::kConfig})
-    for (NamedReference& reference : kind == Kind::kSecret ? container.secrets : container.configs)
-      if (const SecretObject* object = find_named_secret(store, kind, reference.name))
-        reference.id = object->meta.id;
-}
-
 Result<Command> hand_over_deployment(const Context& context, const std::string& stack, const std::string& id,
                                      DeploymentPlan plan) {
   TRYV(check_is_sending(context.store, stack, id));
-  for (DeploymentStep& step : plan.steps) {
-    step.service.spec = with_network_ids(context.store, std::move(step.service.spec));
-    refer_to_current_versions(context.store, step.service.spec.task.container);
+  if (!plan.restored_revision) {
+    std::set<std::string> judged(plan.judged.begin(), plan.judged.end());
+    for (DeploymentStep& step : plan.steps) {
+      step.service.spec = control::with_network_ids(context.store, std::move(step.service.spec));
+      refer_to_current_versions(context.store, step.service.spec.task.container);
+      judged.insert(step.service.spec.name);
+    }
+    plan.judged.assign(judged.begin(), judged.end());
   }
   Command command = move_deployment(context, stack, *find_active_deployment(context.store, stack),
                                     DeploymentState::kWatching);
@@ -117,55 +177,4 @@ Result<Command> hand_over_deployment(const Context& context, const std::string& 
   return command;
 }
 
-Result<> check_global_placement(const Store& store, const Service* current, const ServiceSpec& spec) {
-  const bool is_global = spec.mode == ServiceMode::kGlobal || spec.mode == ServiceMode::kGlobalJob;
-  if (!is_global || has_eligible_node(store, spec.task) ||
-      (current && !has_eligible_node(store, current->spec.task)))
-    return {};
-  return fail(Code::kConflict, "no available node satisfies its placement");
-}
-
-bool has_run_in_progress(const Store& store, const Service& service) {
-  if (!is_job(service.spec.mode) || has_schedule(service.spec)) return false;
-  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id),
-                             [&store](const std::string& id) {
-                               const ClusterTask& task = *store.task(id);
-                               const Node* node = store.node(task.node_id);
-                               return should_run(task) && task.status.state == TaskState::kRunning &&
-                                      task.failures < kCrashLoopFailures && node && is_node_serving(*node);
-                             });
-}
-
-Result<Command> apply_deployment_step(const Context& context, const DeploymentStep& step) {
-  ServiceSpec spec = step.service.spec;
-  refer_to_current_versions(context.store, spec.task.container);  // Another request may have updated one.
-  const auto& ids = context.store.indexes.services_by_name(spec.name);
-  if (ids.empty()) {
-    TRY(Service service, new_service(context, std::move(spec)));
-    service.registry_auth = step.service.registry_auth;
-    return create_service(context, service);
-  }
-
-  const Service& current = *context.store.service(*ids.begin());
-  if (stack_of(current.spec.labels) != stack_of(spec.labels))
-    return fail(Code::kConflict, "a service outside the stack has that name");
-  spec.task.force_update = std::max(spec.task.force_update, current.spec.task.force_update);
-  TRY(Command command,
-      update_service(context, current.meta.id,
-                     {.version = current.meta.version, .spec = std::move(spec), .is_deployment = true}));
-  auto& written = std::get<Service>(*command.changes.front().object);
-  written.registry_auth = step.service.registry_auth;
-  // The file asks for what a rollback is restoring. Clients must not take that for the failure of this
-  // deployment.
-  if (is_rolling_back(written)) {
-    written.update = UpdateStatus{.state = UpdateState::kUpdating,
-                                  .message = "update in progress",
-                                  .started = context.now,
-                                  .target_version = written.spec_version};
-    written.previous = written.spec;
-    written.previous_auth = written.registry_auth;
-  }
-  return command;
-}
-
-}  // namespace panal::control
+}  // namespace panal::stacks

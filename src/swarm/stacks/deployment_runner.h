@@ -1,38 +1,32 @@
-// Carries out deployments on the leader: it writes their services in order, waits for the verdict, and then
-// prunes or undoes. Its memory holds only the times at which waits began, so a new leader continues from the
-// store.
+// Carries out deployments on the leader:
+//
+//   write the services in order -> await the evidence -> result -> prune, or undo
+//
+// All that it knows about a deployment is in the store, so a new leader continues where the last one stopped.
 #pragma once
-#include "swarm/stacks/service_progress.h"
-#include "swarm/stacks/undo.h"
-#include "swarm/stacks/wait_deadlines.h"
+#include "swarm/stacks/steps.h"
+#include "swarm/verdict/service_ports.h"
 
-namespace panal {
-
-// A sender that has nothing to wait for, and is silent for this long, has gone.
-constexpr Duration kAbandonedDeploymentTimeout = std::chrono::minutes(1);
+namespace panal::stacks {
 
 class DeploymentRunner {
  public:
-  explicit DeploymentRunner(AuthorizeCommand authorize) : authorize_(std::move(authorize)) {}
+  DeploymentRunner(AuthorizeCommand authorize, WallTime term_start)
+      : authorize_(std::move(authorize)), term_start_(term_start) {}
 
   // Returns the next write, or an empty command. The planner must have nothing left to do.
-  Command next_command(const control::Context& context, const LeaderFacts& facts);
+  Command next_command(const Context& context, const LeaderFacts& facts);
+  // After an empty command: when to call next_command() again, even without a change.
+  std::optional<WallTime> next_check() const { return next_check_; }
 
  private:
-  class Turn;
-  struct Waits {
-    std::string deployment_id;
-    WaitDeadlines deadlines = {};
-    // When the wait for the current step began, and when the changed services had all settled.
-    std::optional<WallTime> step_since = {}, settled_since = {};
-    uint64_t step = 0;
-    WallTime last_slow_start = {};
-  };
-  Command observe_stacks(const control::Context& context, const LeaderFacts& facts);
+  Command observe_stacks(const Context& context, const LeaderFacts& facts, bool is_periodic);
+  void check_at(WallTime time) { next_check_ = std::min(next_check_.value_or(time), time); }
 
   const AuthorizeCommand authorize_;
-  std::map<std::string, Waits> waits_;  // by stack
-  WallTime last_observation_, last_full_observation_;
+  WallTime term_start_;
+  WallTime last_periodic_check_, last_full_observation_;
+  std::optional<WallTime> next_check_;
 };
 
-}  // namespace panal
+}  // namespace panal::stacks

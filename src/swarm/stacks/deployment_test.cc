@@ -5,75 +5,20 @@
 #include "swarm/stacks/stack_cluster_test.h"
 
 namespace panal::test {
-namespace {
-
-// The revision 1 works.
-struct DeployingCluster : StackCluster {
-  DeployingCluster() {
-    should_complete = [this](const ClusterTask& task) {
-      return task.belongs_to_job && may_jobs_end && !should_fail(task);
-    };
-    REQUIRE(run(steps_of(first)) == DeploymentState::kSucceeded);
-  }
-
-  DeploymentPlan steps_of(const StackImages& wanted) {
-    DeploymentPlan plan;
-    for (const auto& [name, image] : wanted) {
-      plan.steps.push_back({{spec_of(name, image)}});
-      if (name == "0job") plan.steps.back().service.spec.mode = ServiceMode::kReplicatedJob;
-    }
-    return plan;
-  }
-
-  void start(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
-             const std::string& password = "") {
-    const std::string id = random.swarm_id();
-    apply(control::begin_deployment(context(), "shop", id, mode,
-                                    store.stacks.empty() ? "" : history().last_deployment_id()));
-    if (!password.empty()) {
-      Command write = *control::deploy_secret(context(), "shop", Kind::kSecret,
-                                              {"shop_pw", base64_encode(password), {{kStackLabel, "shop"}}});
-      write.author.deployment = id;
-      apply(write);
-    }
-    apply(*control::hand_over_deployment(context(), "shop", id, plan));
-  }
-
-  DeploymentState finish() {
-    for (int seconds = 0; seconds < 600 && deployment().is_active(); ++seconds) watch(1s);
-    watch(30s);
-    return deployment().state;
-  }
-  DeploymentState run(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
-                      const std::string& password = "") {
-    start(plan, mode, password);
-    return finish();
-  }
-
-  ServiceSpec spec(const std::string& name) const {
-    return (*control::find_service(store, "shop_" + name))->spec;
-  }
-  void scale(const std::string& name, uint64_t replicas) {
-    ServiceSpec scaled = spec(name);
-    scaled.replicas = replicas;
-    write(scaled, "");
-  }
-  std::string password() const { return (*control::find_secret(store, Kind::kSecret, "shop_pw"))->data; }
-
-  const StackImages first = {{"a", "image:1"}, {"b", "image:1"}}, failing = {{"a", "image:2"}, {"b", "bad"}};
-  bool may_jobs_end = true;
-};
-
-}  // namespace
 
 TEST_CASE("deployment: the verdict covers unchanged services and jobs") {
   DeployingCluster cluster;
   const char* name = "c";
-  SUBCASE("a service") {}
-  SUBCASE("a job") { name = "0job"; }
+  DeploymentState state = DeploymentState::kApplied;
+  SUBCASE("a service that was already down undoes nothing") {}
+  SUBCASE("a job runs again") {
+    name = "0job";
+    state = DeploymentState::kRolledBack;
+  }
   const DeploymentPlan plan = cluster.steps_of({{name, "bad"}});
   REQUIRE(cluster.run(plan, DeploymentMode::kPlain) == DeploymentState::kApplied);
-  CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
+  CHECK(cluster.run(plan) == state);
+  CHECK(cluster.deployment().failure.service == std::string("shop_") + name);
   CHECK(has_revision_failed(cluster.history(), *cluster.history().find(2)));
   for (const auto& [id, task] : cluster.store.tasks)
     CHECK_FALSE((task.belongs_to_job && should_run(task) && !is_terminal(task.status.state)));
@@ -118,12 +63,12 @@ TEST_CASE("deployment: an undo does not downgrade a working service that has dat
   SUBCASE("that has crashed since") {
     cluster.run({.steps = {plan.steps[0]}});
     cluster.start(plan);
-    Command crash = control::fail_deployment(cluster.context(), "shop", cluster.deployment(), {"failed"});
+    Command crash = stacks::fail_deployment(cluster.context(), "shop", cluster.deployment(), {"failed"});
     crash.stack_observations = {{.stack = "shop", .failed = {"shop_a"}}};
     cluster.apply(crash);
-    cluster.now += 10s;
-    cluster.apply(undo_deployment(cluster.context(), cluster.history(), [](Command&) { return Result<>{}; }));
+    cluster.finish();
   }
+  plan.steps[1].service.spec.task.container.env = {"ATTEMPT=2"};
   CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
   CHECK(cluster.images() == StackImages{{"a", "image:2"}, {"b", "image:1"}});
 }
@@ -131,7 +76,7 @@ TEST_CASE("deployment: an undo does not downgrade a working service that has dat
 TEST_CASE("deployment: an undo goes back no further than its user's rights") {
   DeployingCluster cluster;
   cluster.run(cluster.steps_of(cluster.failing), DeploymentMode::kPlain);
-  cluster.start(cluster.steps_of(cluster.failing));
+  cluster.start(cluster.steps_of({{"a", "image:3"}, {"b", "bad"}}));
   cluster.store.stacks.at("shop").deployments.back().user = "ci";
   cluster.permission = fail(Code::kForbidden, "denied");
   CHECK(cluster.finish() == DeploymentState::kRolledBack);
@@ -176,7 +121,7 @@ TEST_CASE("deployment: one runs at a time, and the removal of the stack ends it"
   DeployingCluster cluster;
   cluster.start(cluster.steps_of(cluster.failing));
   const std::string id = cluster.deployment().id;
-  cluster.apply(control::begin_deployment(cluster.context(), "shop", "second", DeploymentMode::kPlain, id));
+  cluster.apply(stacks::begin_deployment(cluster.context(), "shop", {"second", DeploymentMode::kPlain, id}));
   cluster.announce("third", DeploymentState::kSending);
   CHECK(cluster.deployment().id == id);
   cluster.deploy({}, "");
@@ -217,7 +162,9 @@ TEST_CASE("deployment: neither an undo nor a rollback returns to a spec that has
   cluster.scale("a", 3);
   cluster.watch(30s);
   SUBCASE("an undo") {
-    CHECK(cluster.run(cluster.steps_of({{"a", "image:3"}, {"b", "bad"}})) == DeploymentState::kRolledBack);
+    DeploymentPlan plan = cluster.steps_of({{"a", "image:3"}, {"b", "bad"}});
+    plan.steps[1].service.spec.task.container.env = {"ATTEMPT=2"};
+    CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
     CHECK(cluster.images() == cluster.first);
     CHECK(cluster.spec("a").replicas == 3);
     CHECK(cluster.deployment().base_revision == 1);
@@ -238,7 +185,7 @@ TEST_CASE("deployment: three working releases outlast any number of scales and f
   for (uint64_t replicas = 2; replicas < 14; ++replicas) cluster.scale("b", replicas);
   CHECK(std::ranges::includes(revisions_with_images(cluster.history()), std::set<uint64_t>{1, 2}));
   CHECK(cluster.history().revisions.size() <= kMaxRevisions + kKeptReleases);
-  cluster.apply(*control::roll_back_stack(cluster.context(), "shop", 1));
+  cluster.apply(*stacks::roll_back_stack(cluster.context(), "shop", {1}));
   CHECK(cluster.images() == cluster.first);
 }
 
@@ -249,7 +196,8 @@ TEST_CASE("deployment: a secret that no service mounts is restored, too") {
   cluster.run(cluster.steps_of(cluster.failing), DeploymentMode::kAtomic, "three");
   CHECK(cluster.password() == "two");
   for (const char* password : {"one", "two"}) {
-    cluster.apply(*control::roll_back_stack(cluster.context(), "shop", previous_revision(cluster.history())));
+    cluster.apply(
+        *stacks::roll_back_stack(cluster.context(), "shop", {previous_revision(cluster.history())}));
     CHECK(cluster.password() == password);
   }
 }
@@ -265,8 +213,8 @@ TEST_CASE("deployment: an undo keeps the rotation of a secret that the deploymen
   REQUIRE(cluster.run(mounted) == DeploymentState::kSucceeded);
   cluster.start(cluster.steps_of(cluster.failing));
   while (!cluster.spec("a").task.container.secrets.empty()) cluster.watch(1s);
-  cluster.apply(*control::deploy_secret(cluster.context(), "shop", Kind::kSecret,
-                                        {"shop_pw", base64_encode("two"), {{kStackLabel, "shop"}}}));
+  cluster.apply(*stacks::deploy_secret(cluster.context(), "shop", Kind::kSecret,
+                                       {"shop_pw", base64_encode("two"), {{kStackLabel, "shop"}}}));
   CHECK(cluster.finish() == DeploymentState::kRolledBack);
   CHECK(cluster.password() == "two");
   CHECK(cluster.spec("a").task.container.secrets.at(0).id == current_id());
@@ -281,15 +229,21 @@ TEST_CASE("deployment: a renamed server that exits with 0 does not prune its pre
   CHECK(cluster.run(plan) == DeploymentState::kRolledBack);
   CHECK(cluster.images() == cluster.first);
   plan.steps[1].service.spec.task.container.image = "tool:1";
+  for (int attempt = 0; attempt < 2; ++attempt) CHECK(cluster.run_awaited(plan) == DeploymentResult::kFailed);
+  CHECK(cluster.images().contains("b"));
+  ServiceSpec& tool = plan.steps[1].service.spec;
+  tool.mode = ServiceMode::kReplicatedJob;
+  REQUIRE(stacks::becomes_job(cluster.spec("c"), tool));
+  plan.displaced = {cluster.id_of("c")};
   CHECK(cluster.run(plan) == DeploymentState::kSucceeded);
 }
 
 TEST_CASE("deployment: one that its manager has not handed over is undone") {
   DeployingCluster cluster;
-  cluster.apply(control::begin_deployment(cluster.context(), "shop", "lost", DeploymentMode::kAtomic,
-                                          cluster.deployment().id));
+  cluster.apply(stacks::begin_deployment(cluster.context(), "shop",
+                                         {"lost", DeploymentMode::kAtomic, cluster.deployment().id}));
   CHECK(cluster.finish() == DeploymentState::kRolledBack);
-  CHECK_FALSE(control::hand_over_deployment(cluster.context(), "shop", "lost", {}));
+  CHECK_FALSE(stacks::hand_over_deployment(cluster.context(), "shop", "lost", {}));
 }
 
 TEST_CASE("deployment: a preview finds the tasks that no node can run") {
@@ -306,7 +260,8 @@ TEST_CASE("deployment: a preview finds the tasks that no node can run") {
   }
   cluster.write(a, "");
   cluster.write(b, "");
-  const auto reasons = find_unplaceable_services(cluster.store, cluster.context(), {"shop_a", "shop_b"});
+  const auto reasons =
+      stacks::find_unplaceable_services(cluster.store, cluster.context(), {"shop_a", "shop_b"});
   CHECK(reasons.size() == 1);
   CHECK(reasons.contains("shop_a"));
 }

@@ -1,6 +1,6 @@
 #include "swarm/stacks/deployment_tracker.h"
 
-namespace panal {
+namespace panal::stacks {
 
 void DeploymentTracker::drop_expired(MonoTime now) {
   std::erase_if(open_, [now](const auto& entry) { return now - entry.second.last_request > kTimeout; });
@@ -29,4 +29,4 @@ std::string DeploymentTracker::on_write(const std::string& user, const std::stri
   return deployment.id;
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

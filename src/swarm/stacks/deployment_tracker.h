@@ -8,7 +8,7 @@
 #include "base/time.h"
 #include "io/entropy.h"
 
-namespace panal {
+namespace panal::stacks {
 
 class DeploymentTracker {
  public:
@@ -39,4 +39,4 @@ class DeploymentTracker {
   std::map<std::pair<std::string, std::string>, Deployment> open_;  // by user and stack
 };
 
-}  // namespace panal
+}  // namespace panal::stacks

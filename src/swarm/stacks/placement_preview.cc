@@ -3,11 +3,11 @@
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/planner.h"
-#include "swarm/stacks/deployment.h"
+#include "swarm/stacks/steps.h"
 #include "swarm/verdict/service_verdict.h"
 #include "swarm/volumes/mounts.h"
 
-namespace panal {
+namespace panal::stacks {
 
 // A pass places up to a thousand tasks.
 static constexpr int kMaxPreviewPasses = 5;
@@ -45,10 +45,10 @@ std::map<std::string, std::string> find_unplaceable_services(const Store& actual
       reasons.emplace(task.service_name, task.status.error.empty() ? task.status.message : task.status.error);
   }
   for (const auto& [id, service] : store.services)
-    if (const auto placed = control::check_global_placement(store, actual.service(id), service.spec);
+    if (const auto placed = check_global_placement(store, actual.service(id), service.spec);
         !placed && names.contains(service.spec.name))
       reasons.emplace(service.spec.name, placed.error().message);
   return reasons;
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

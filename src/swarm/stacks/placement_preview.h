@@ -3,7 +3,7 @@
 #pragma once
 #include "swarm/control/context.h"
 
-namespace panal {
+namespace panal::stacks {
 
 // `planned` has the deployment's services, and no tasks. Returns the reasons for those of `names` that would
 // wait. Takes time in proportion to the swarm's tasks.
@@ -11,4 +11,4 @@ std::map<std::string, std::string> find_unplaceable_services(const Store& actual
                                                              const control::Context& planned,
                                                              const std::set<std::string>& names);
 
-}  // namespace panal
+}  // namespace panal::stacks

@@ -3,6 +3,7 @@
 #include "store/stack_revisions.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
+#include "swarm/stacks/deployment.h"
 #include "swarm/stacks/deployment_runner.h"
 #include "swarm/stacks/rollback.h"
 #include "swarm/testing/fake_cluster_test.h"
@@ -60,10 +61,22 @@ struct StackCluster : Cluster {
   void watch(Duration time) {
     for (const WallTime end = now + time; now < end;) {
       advance(1s);
-      if (is_node_connected) report_listeners();
-      if (Command command = runner.next_command(context(), {facts, served}); !command.empty())
-        apply(std::move(command));
+      for (int writes = 0;; ++writes) {
+        REQUIRE(writes < 100);
+        if (is_node_connected) report_listeners();
+        Command command = runner->next_command(context(), {facts, served});
+        if (command.empty()) break;
+        apply(*decode_command(encode(command)));
+        settle(0s);
+      }
     }
+  }
+
+  // The new leader has nothing but the store.
+  void replace_leader() {
+    facts.clear();
+    served.clear();
+    runner.emplace(authorize, now);
   }
 
   void report_listeners() {
@@ -94,8 +107,92 @@ struct StackCluster : Cluster {
   ReportedFacts facts;
   ServedPorts served;
   Result<> permission;  // of users
-  DeploymentRunner runner{
-      [this](const Command& command) { return command.author.user.empty() ? Result<>{} : permission; }};
+  const stacks::AuthorizeCommand authorize = [this](const Command& command) {
+    return command.author.user.empty() ? Result<>{} : permission;
+  };
+  std::optional<stacks::DeploymentRunner> runner{std::in_place, authorize, WallTime{}};
+};
+
+// The revision 1 works.
+struct DeployingCluster : StackCluster {
+  DeployingCluster() {
+    should_complete = [this](const ClusterTask& task) {
+      return task.belongs_to_job && may_jobs_end && !should_fail(task);
+    };
+    REQUIRE(run(steps_of(first)) == DeploymentState::kSucceeded);
+  }
+
+  DeploymentPlan steps_of(const StackImages& wanted) {
+    DeploymentPlan plan;
+    for (const auto& [name, image] : wanted) {
+      plan.steps.push_back({{spec_of(name, image)}});
+      if (name == "0job") plan.steps.back().service.spec.mode = ServiceMode::kReplicatedJob;
+    }
+    return plan;
+  }
+
+  void start(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
+             const std::string& password = "") {
+    const std::string id = random.swarm_id();
+    apply(stacks::begin_deployment(context(), "shop",
+                                   {id, mode, store.stacks.empty() ? "" : history().last_deployment_id()}));
+    if (!password.empty()) {
+      Command write = *stacks::deploy_secret(context(), "shop", Kind::kSecret,
+                                             {"shop_pw", base64_encode(password), {{kStackLabel, "shop"}}});
+      write.author.deployment = id;
+      apply(write);
+    }
+    apply(*stacks::hand_over_deployment(context(), "shop", id, plan));
+  }
+
+  DeploymentState finish() {
+    for (int seconds = 0; seconds < 600 && deployment().is_open(); ++seconds) watch(1s);
+    watch(30s);
+    return deployment().state;
+  }
+  DeploymentState run(const DeploymentPlan& plan, DeploymentMode mode = DeploymentMode::kAtomic,
+                      const std::string& password = "") {
+    start(plan, mode, password);
+    return finish();
+  }
+
+  DeploymentResult run_awaited(DeploymentPlan plan) {
+    plan.is_awaited = true;
+    run(plan, DeploymentMode::kPlain);
+    return deployment().result;
+  }
+
+  void start_rollback(std::optional<uint64_t> revision = {}) {
+    const auto rollback = stacks::choose_rollback(history(), revision);
+    REQUIRE(rollback);
+    const std::string id = random.swarm_id();
+    apply(stacks::begin_deployment(
+        context(), "shop", {id, DeploymentMode::kPlain, history().last_deployment_id(), rollback->revision}));
+    const auto plan = stacks::plan_rollback(context(), "shop", *rollback, stacks::Awaited::kYes);
+    REQUIRE(plan);
+    apply(*stacks::hand_over_deployment(context(), "shop", id, *plan));
+  }
+  DeploymentResult roll_back(std::optional<uint64_t> revision = {}) {
+    start_rollback(revision);
+    finish();
+    return deployment().result;
+  }
+
+  std::string id_of(const std::string& name) const {
+    return (*control::find_service(store, "shop_" + name))->meta.id;
+  }
+  ServiceSpec spec(const std::string& name) const {
+    return (*control::find_service(store, "shop_" + name))->spec;
+  }
+  void scale(const std::string& name, uint64_t replicas) {
+    ServiceSpec scaled = spec(name);
+    scaled.replicas = replicas;
+    write(scaled, "");
+  }
+  std::string password() const { return (*control::find_secret(store, Kind::kSecret, "shop_pw"))->data; }
+
+  const StackImages first = {{"a", "image:1"}, {"b", "image:1"}}, failing = {{"a", "image:2"}, {"b", "bad"}};
+  bool may_jobs_end = true;
 };
 
 }  // namespace panal::test

@@ -15,7 +15,7 @@ TEST_CASE("stack history: a rollback restores each of the last ten revisions, al
         const size_t index =
             revisions.size() - 1 - cluster.random.below(std::min(revisions.size(), kMaxRevisions));
         wanted = revisions[index];
-        cluster.apply(*control::roll_back_stack(cluster.context(), "shop", index + 1));
+        cluster.apply(*stacks::roll_back_stack(cluster.context(), "shop", {index + 1}));
       } else {
         for (int i = 0; i < 3; ++i)
           wanted["s" + std::to_string(cluster.random.below(4))] =
@@ -78,7 +78,7 @@ TEST_CASE("stack history: two services trade a port in a rollback") {
     cluster.settle();
     std::swap(a.ports, b.ports);
   }
-  const auto command = control::roll_back_stack(cluster.context(), "shop", 1);
+  const auto command = stacks::roll_back_stack(cluster.context(), "shop", {1});
   REQUIRE(command);
   cluster.apply(*command);
   cluster.settle();
@@ -216,7 +216,7 @@ TEST_CASE("atomic deployment: it waits for a port that is likely to stay closed,
 
 TEST_CASE("deployment tracker: a deployment writes each service once, after its removals") {
   SeededEntropy entropy(1);
-  DeploymentTracker tracker(entropy);
+  stacks::DeploymentTracker tracker(entropy);
   const MonoTime now;
   CHECK(tracker.on_write("ci", "shop", "a", now).empty());
   tracker.on_stack_listed("ci", "shop", now);

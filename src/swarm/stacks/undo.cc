@@ -1,7 +1,6 @@
 #include "swarm/stacks/undo.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "model/cluster_state.h"
 #include "store/spec_merge.h"
@@ -10,199 +9,71 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/policies.h"
 #include "swarm/stacks/deployment.h"
-#include "swarm/stacks/revision_observer.h"
-#include "swarm/stacks/rollback.h"
+#include "swarm/stacks/going_back.h"
+#include "swarm/stacks/judge.h"
+#include "swarm/stacks/undo_target.h"
+#include "swarm/verdict/release_evidence.h"
 #include "swarm/verdict/service_verdict.h"
 
-namespace panal {
+namespace panal::stacks {
 
 namespace {
-
-using control::RollbackTarget;
 
 // A rollback may remove the failed task with its log, which a waiting client and the leader read first.
 constexpr Duration kFailureLogGrace = 1s, kFailureLogTimeout = 5s;
 // A job's task may have started before its node reports that.
 constexpr Duration kJobStartGrace = 30s;
 
-// Finds the specs to return to if the stack did not work before the deployment either.
-class WorkingSpecFinder {
- public:
-  explicit WorkingSpecFinder(const StackHistory& history)
-      : history_(history), deployment_(*history.active_deployment()) {
-    for (const uint64_t revision : revisions_with_images(history))
-      for (const auto& [name, recorded] : history.specs_of(revision))
-        kept_images_.insert(recorded->spec.task.container.image);
-  }
-
-  // A revision that has broken one of the deployment's services is undone for all of them, because their
-  // versions belong together. No service is removed or created for it.
-  RollbackTarget find(RollbackTarget target) {
-    std::vector<RecordedSpec*> deployed;
-    for (const DeploymentStep& step : deployment_.plan.steps)
-      if (const auto found = target.specs.find(step.service.spec.name); found != target.specs.end())
-        deployed.push_back(&found->second);
-    for (const RecordedSpec* base : deployed) {
-      const RecordedSpec* working =
-          is_suspect(*base) && !may_have_newer_data(*base) ? find_predecessor(*base) : nullptr;
-      if (!working) continue;
-      for (const RecordedSpec& later : history_.specs)
-        if (later.spec.name == base->spec.name && later.first_revision > working->last_revision &&
-            later.first_revision <= base->first_revision && !is_only_scaled(later, *working))
-          broken_.insert(later.first_revision);
-    }
-
-    for (RecordedSpec* base : deployed) {
-      const RecordedSpec* working = is_from_broken_revision(*base) ? find_predecessor(*base) : nullptr;
-      if (!working || may_have_newer_data(*base)) continue;
-      const uint64_t replicas = is_update(*base) ? base->spec.replicas : working->spec.replicas;
-      *base = *working;
-      base->spec.replicas = replicas;
-      target.revision = std::min(target.revision, working->last_revision);
-    }
-    return target;
-  }
-
- private:
-  // An earlier version, as of a database, may be unable to read what this one has written.
-  static bool may_have_newer_data(const RecordedSpec& recorded) {
-    const bool has_run = recorded.has_worked || !recorded.has_failed;
-    const ServiceSpec& spec = recorded.spec;
-    const bool is_stopped = spec.mode == ServiceMode::kReplicated && spec.replicas == 0;
-    return has_run && !is_stopped && std::ranges::any_of(spec.task.container.mounts, [](const Mount& mount) {
-             return !mount.read_only && mount.type != "tmpfs";
-           });
-  }
-
-  // The leader may have had no time to see a restored or scaled spec work.
-  bool is_proven(const RecordedSpec& recorded) const {
-    if (recorded.has_worked || recorded.has_failed) return recorded.has_worked;
-    const Revision* origin = history_.find(recorded.first_revision);
-    if (origin && origin->cause == RevisionCause::kRollback) return true;
-    return std::ranges::any_of(history_.specs, [&](const RecordedSpec& earlier) {
-      return earlier.has_worked && earlier.spec.name == recorded.spec.name &&
-             is_only_scaled(recorded, earlier);
-    });
-  }
-
-  bool is_update(const RecordedSpec& recorded) const {
-    const Revision* origin = history_.find(recorded.first_revision);
-    return origin && origin->cause == RevisionCause::kUpdate;
-  }
-
-  bool is_only_scaled(const RecordedSpec& later, const RecordedSpec& earlier) const {
-    return is_update(later) && is_same_release(later.spec, earlier.spec);
-  }
-
-  bool is_from_broken_revision(const RecordedSpec& recorded) const {
-    return std::ranges::any_of(history_.specs, [&](const RecordedSpec& origin) {
-      return broken_.contains(origin.first_revision) && origin.spec.name == recorded.spec.name &&
-             (origin.first_revision == recorded.first_revision ||
-              (origin.first_revision < recorded.first_revision && is_only_scaled(recorded, origin)));
-    });
-  }
-
-  // An older spec that has neither worked nor failed, as with a replica that has no node, is what its user
-  // runs.
-  bool is_suspect(const RecordedSpec& recorded) const {
-    if (is_proven(recorded)) return false;
-    const Revision* origin = history_.find(recorded.first_revision);
-    return recorded.has_failed ||
-           (origin && !has_elapsed(deployment_.started, origin->time, kRevisionProbation));
-  }
-
-  // A failed deployment may have written the very spec that its undo returned to. The first of two rollbacks
-  // in a row has restored only the failed service.
-  bool was_undone(const RecordedSpec& recorded) const {
-    const Revision* origin = history_.find(recorded.first_revision);
-    if (!origin || !origin->is_undone || origin->cause != RevisionCause::kDeploy) return false;
-    for (const Revision& revision : history_.revisions) {
-      const Revision* next = history_.find(revision.number + 1);
-      if (revision.number > recorded.first_revision && revision.number <= recorded.last_revision &&
-          revision.cause == RevisionCause::kRollback && (!next || next->cause != RevisionCause::kRollback))
-        return false;
-    }
-    return true;
-  }
-
-  const RecordedSpec* find_predecessor(const RecordedSpec& base) const {
-    for (const RecordedSpec& earlier : std::views::reverse(history_.specs)) {
-      if (earlier.spec.name != base.spec.name || earlier.first_revision >= base.first_revision ||
-          earlier.spec.mode != base.spec.mode)
-        continue;
-      const bool has_image = kept_images_.contains(earlier.spec.task.container.image);
-      const bool is_rejected = is_from_broken_revision(earlier) || was_undone(earlier);
-      if (has_image && !is_rejected && is_proven(earlier)) return &earlier;
-    }
-    return nullptr;
-  }
-
-  const StackHistory& history_;
-  const StackDeployment& deployment_;
-  std::set<std::string> kept_images_;
-  std::set<uint64_t> broken_;  // revisions
-};
-
 class DeploymentUndo {
  public:
-  DeploymentUndo(const control::Context& context, const StackHistory& history,
-                 const AuthorizeCommand& authorize)
+  DeploymentUndo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize)
       : context_(context),
         history_(history),
         deployment_(*history.active_deployment()),
         authorize_(authorize),
-        base_(control::make_rollback_target(history, deployment_.base_revision)),
-        current_(control::make_rollback_target(history, history.latest())) {}
+        base_(make_restore_target(history, deployment_.base_revision)),
+        current_(make_restore_target(history, history.latest())) {}
 
   Command undo_all() {
     Result<Command> command = fail(Code::kNotFound, "the revision is no longer in the history");
     if (base_.revision == 0 || history_.find(base_.revision)) {
-      command = restore(with_edits(working_target(), Edits::kMerged));
-      if (!command) command = restore(with_edits(base_, Edits::kMerged));
-      if (!command) command = restore(with_edits(base_, Edits::kOnlyScales));
+      command = begin(with_edits(working_target(), Edits::kMerged));
+      if (!command) command = begin(with_edits(base_, Edits::kMerged));
+      if (!command) command = begin(with_edits(base_, Edits::kOnlyScales));
     }
-    if (command) {
-      stop_unfinished_jobs(*command);
-      return std::move(*command);
-    }
-    Command failed =
-        control::move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kRollbackFailed);
-    failed.transition->failure = deployment_.failure;
-    failed.transition->failure.message += "; cannot roll back: " + command.error().message;
-    return failed;
+    if (!command) return fail_undo(context_, history_, command.error().message);
+    stop_unfinished_jobs(*command);
+    return std::move(*command);
   }
 
   // The service that has failed need not stay down while a job finishes.
   Command undo_failed_service() {
     const std::string& name = deployment_.failure.service;
-    const RollbackTarget whole = with_edits(working_target(), Edits::kMerged);
+    const RestoreTarget whole = with_edits(working_target(), Edits::kMerged);
     if (!whole.specs.contains(name) || !current_.specs.contains(name) ||
         is_job(whole.specs.at(name).spec.mode) ||
         history_.find(history_.latest())->cause == RevisionCause::kRollback ||
         is_same_in_history(whole.specs.at(name).spec, current_.specs.at(name).spec))
       return {};
-    RollbackTarget target{whole.revision, current_.specs, RollbackTarget::Versions::kKept};
+    if (is_one_time_command(history_, whole.specs.at(name))) return {};
+    RestoreTarget target{whole.revision, current_.specs, RestoreTarget::Versions::kKept};
     target.specs[name] = whole.specs.at(name);
     Result<Command> command = restore(target);
-    if (!command) return {};  // It may need the place of another service.
-    command->transition =
-        control::move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kFailed)
-            .transition;
-    return std::move(*command);
+    return command ? std::move(*command) : Command();  // It may need the place of another service.
   }
 
  private:
   enum class Edits { kMerged, kOnlyScales };
 
   // A spec from before the base revision may have what the deployment's user is no longer granted.
-  RollbackTarget working_target() const {
-    RollbackTarget target = WorkingSpecFinder(history_).find(base_);
+  RestoreTarget working_target() const {
+    RestoreTarget target = choose_undo_target(history_);
     for (auto& [name, recorded] : target.specs)
       if (recorded.first_revision != base_.specs.at(name).first_revision &&
           !may_write({deployment_.user}, recorded.spec))
         return base_;
     if (deployment_.user.empty() || target.revision == base_.revision) return target;
-    Result<Command> volumes = control::restore_stack(context_, history_.meta.id, target);
+    Result<Command> volumes = restore_stack(context_, history_.meta.id, target);
     if (!volumes) return base_;
     std::erase_if(volumes->changes, [](const Change& change) { return change.kind != Kind::kVolume; });
     volumes->author.user = deployment_.user;
@@ -220,7 +91,7 @@ class DeploymentUndo {
             judge_service(context_.store, job, {}, context_.now).workload.state == WorkloadState::kStopped)
           continue;
         change_spec(job, job.spec, SpecChange::kUpdate, context_.now);
-        withhold_job_run(job);
+        withhold_run(job);
         command.put(Kind::kService, std::move(job));
       }
   }
@@ -239,9 +110,9 @@ class DeploymentUndo {
     return true;
   }
 
-  RollbackTarget with_edits(RollbackTarget target, Edits edits) {
+  RestoreTarget with_edits(RestoreTarget target, Edits edits) {
     warnings_.clear();
-    target.versions = RollbackTarget::Versions::kRestoredEverywhere;
+    target.versions = RestoreTarget::Versions::kRestoredEverywhere;
     for (const auto& [name, recorded] : target.specs)
       if (recorded.first_revision > target.revision)
         warnings_.push_back("service " + name + " keeps its spec of revision " +
@@ -292,24 +163,47 @@ class DeploymentUndo {
     }
   }
 
-  Result<Command> restore(const RollbackTarget& target) const {
-    TRY(Command command, control::restore_stack(context_, history_.meta.id, target));
+  Result<Command> restore(const RestoreTarget& target) const {
+    TRY(Command command, restore_stack(context_, history_.meta.id, target));
     TRYV(authorize_(command));
     if (deployment_.has_plan()) command.author.deployment = deployment_.id;
     command.transition =
-        control::move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kRolledBack)
-            .transition;
-    command.transition->warnings = warnings_;
-    for (std::string& warning : control::find_unpinned_image_warnings(command))
-      command.transition->warnings.push_back(std::move(warning));
+        move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kFailed).transition;
     return command;
   }
 
-  const control::Context& context_;
+  // The undo is a single command if nothing remains to be verified, or if the client has written the
+  // services, because the store expects that of such a deployment.
+  Result<Command> begin(const RestoreTarget& target) const {
+    TRY(Command command, restore(target));
+    std::vector<std::string> warnings = warnings_;
+    std::ranges::move(find_unpinned_image_warnings(command), std::back_inserter(warnings));
+    if (target.specs.empty() || !deployment_.has_plan()) {
+      command.transition->state = DeploymentState::kRolledBack;
+      command.transition->result = DeploymentResult::kRestored;
+    } else {
+      command = move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kFailed);
+      TRY(command.transition->undo, plan_undo(target));
+    }
+    command.transition->warnings = std::move(warnings);
+    return command;
+  }
+
+  // The deployment may have broken a service that it has not changed, so all that it has written are judged.
+  Result<DeploymentPlan> plan_undo(const RestoreTarget& target) const {
+    TRY(DeploymentPlan plan, plan_going_back(context_, history_, target, Removals::kFirst));
+    std::set<std::string> judged(plan.judged.begin(), plan.judged.end());
+    for (const DeploymentStep& step : std::span(deployment_.plan.steps).first(deployment_.applied_steps))
+      if (target.specs.contains(step.service.spec.name)) judged.insert(step.service.spec.name);
+    plan.judged.assign(judged.begin(), judged.end());
+    return plan;
+  }
+
+  const Context& context_;
   const StackHistory& history_;
   const StackDeployment& deployment_;
   const AuthorizeCommand& authorize_;
-  const RollbackTarget base_, current_;
+  const RestoreTarget base_, current_;
   std::vector<std::string> warnings_;  // about the last result of with_edits()
 };
 
@@ -317,20 +211,18 @@ class DeploymentUndo {
 
 const Service* find_running_job(const Store& store, const StackHistory& history, WallTime now) {
   const StackDeployment& deployment = *history.active_deployment();
+  if (deployment.undo) return nullptr;
   const WallTime failed = deployment.state == DeploymentState::kFailed ? deployment.state_changed : now;
-  std::set<std::string> written, awaited;
+  const std::set<std::string> must_complete = find_awaited_completions(history);
+  std::set<std::string> written;
   for (const auto& [name, recorded] : history.specs_of(history.latest()))
     if (recorded->first_revision > deployment.base_revision) written.insert(name);
-  for (size_t i = 0; i < deployment.plan.steps.size(); ++i) {
-    if (i < deployment.applied_steps) written.insert(deployment.plan.steps[i].service.spec.name);
-    for (const StepDependency& dependency : deployment.plan.steps[i].dependencies)
-      if (dependency.must_complete) awaited.insert(dependency.service);
-  }
+  for (size_t i = 0; i < deployment.applied_steps; ++i)
+    written.insert(deployment.plan.steps[i].service.spec.name);
 
   for (const std::string& service_id : store.indexes.services_by_stack(history.meta.id)) {
     const Service& service = *store.service(service_id);
-    if (!written.contains(service.spec.name) ||
-        !(is_job(service.spec.mode) || awaited.contains(service.spec.name)))
+    if (!written.contains(service.spec.name) || choose_goal(store, service, must_complete) != Goal::kFinish)
       continue;
     for (const std::string& id : store.indexes.tasks_by_service(service_id)) {
       const ClusterTask& task = *store.task(id);
@@ -348,8 +240,16 @@ const Service* find_running_job(const Store& store, const StackHistory& history,
   return nullptr;
 }
 
-Command undo_deployment(const control::Context& context, const StackHistory& history,
-                        const AuthorizeCommand& authorize) {
+Command fail_undo(const Context& context, const StackHistory& history, const std::string& reason) {
+  const StackDeployment& deployment = *history.active_deployment();
+  Command command = move_deployment(context, history.meta.id, deployment, DeploymentState::kRollbackFailed);
+  command.transition->failure = deployment.failure;
+  command.transition->failure.message += "; cannot roll back: " + reason;
+  command.transition->result = DeploymentResult::kFailed;
+  return command;
+}
+
+Command begin_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize) {
   const StackDeployment& deployment = *history.active_deployment();
   const bool awaits_output = !deployment.failure.task_id.empty() && !deployment.failure.output;
   if (!has_elapsed(context.now, deployment.state_changed,
@@ -360,4 +260,4 @@ Command undo_deployment(const control::Context& context, const StackHistory& his
   return deployment.has_plan() ? undo.undo_failed_service() : Command();
 }
 
-}  // namespace panal
+}  // namespace panal::stacks

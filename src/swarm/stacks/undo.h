@@ -1,17 +1,15 @@
-// Undoes an atomic deployment that has failed.
+// Begins the undo of an atomic deployment that has failed.
 #pragma once
-#include "swarm/control/context.h"
+#include "swarm/stacks/steps.h"
 
-namespace panal {
+namespace panal::stacks {
 
-// Fails if the command's author may not make its changes.
-using AuthorizeCommand = std::function<Result<>(Command&)>;
-
-// Returns a job of the active deployment that a rollback could interrupt, or null.
+// Returns a job of the active deployment that its undo could interrupt, or null.
 const Service* find_running_job(const Store& store, const StackHistory& history, WallTime now);
 
-// Returns the next write, or an empty command while the undo has to wait.
-Command undo_deployment(const control::Context& context, const StackHistory& history,
-                        const AuthorizeCommand& authorize);
+// Returns the write that stores the undo's plan, or an earlier one, or an empty command while it has to wait.
+Command begin_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize);
+// Ends the active deployment, because the swarm has rejected its undo.
+Command fail_undo(const Context& context, const StackHistory& history, const std::string& reason);
 
-}  // namespace panal
+}  // namespace panal::stacks

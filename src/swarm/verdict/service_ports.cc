@@ -8,6 +8,7 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/verdict/other_protocols.h"
+#include "swarm/verdict/release_evidence.h"
 
 namespace panal {
 
@@ -143,6 +144,7 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
   if (!has_checked_ports(store, service)) return ports;
   const std::vector<HttpRoute> routes = forwarding_routes(store, service);
   PortUse use{.published = published_tcp_targets(service.spec)};
+  const std::set<uint16_t> required = find_required_ports(store, service);
   uint64_t running = 0;
   for (const std::string& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
@@ -170,6 +172,7 @@ ServicePorts judge_service_ports(const Store& store, const LeaderFacts& facts, c
     // A rollback gives up the ports that only the newer release has served, unless its routes need them.
     if (is_rolling_back(service))
       std::erase_if(use.served, [&use](uint16_t port) { return !use.routed.contains(port); });
+    use.served.insert(required.begin(), required.end());
     std::optional<PortFault> fault = find_port_fault(use, *listeners);
     ports.closed_tasks += fault.has_value();
     if (port_fault_rank(fault) <= port_fault_rank(ports.fault)) continue;

@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// Remembers on which ports the tasks of each service have listened. A new leader starts without any.
+// Remembers on which ports the tasks of each service have listened. A new leader starts without any, and
+// knows only those that the history of a stack has.
 class ServedPorts {
  public:
   // Call it after each report that `facts` has recorded for the node.

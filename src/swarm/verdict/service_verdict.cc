@@ -35,6 +35,10 @@ class ServiceJudge {
     workload.name = service_.spec.name;
     workload.image = service_.spec.task.container.image;
     workload.group = stack_of(service_.spec.labels);
+    if (is_run_withheld(service_)) {
+      workload.state = WorkloadState::kStopped;
+      return std::move(verdict_);
+    }
     verdict_.slots = judge_slots(store_, service_, now_);
     count_slots();
     find_update_fault();

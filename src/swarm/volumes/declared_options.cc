@@ -130,8 +130,15 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
 }
 
 static bool is_being_deployed(const Store& store, const Service& service) {
-  return has_unfinished_update(service) ||
-         store.indexes.deploying_stacks.members().contains(stack_of(service.spec.labels));
+  if (has_unfinished_update(service)) return true;
+  const auto history = store.stacks.find(stack_of(service.spec.labels));
+  if (history == store.stacks.end() || history->second.deployments.empty()) return false;
+  const StackDeployment& last = history->second.deployments.back();
+  // What a failed deployment has left in place awaits a rollback or a correction.
+  const bool awaits_decision = last.result == DeploymentResult::kFailed && !last.undo &&
+                               last.acknowledgment != Acknowledgment::kDismissed &&
+                               history->second.is_latest_deployment(last);
+  return last.is_active() || (last.is_awaited() && (last.is_open() || awaits_decision));
 }
 
 static void raise_retention_counts(std::vector<RetentionRule>& rules,

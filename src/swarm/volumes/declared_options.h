@@ -28,7 +28,8 @@ void restore_declared_options(const Store& store, SpecRollback rollback, Cluster
 // Whether an unfinished update or deployment could return the volume to earlier options.
 bool may_restore_options(const Store& store, const ClusterVolume& volume);
 // Returns the options that the nodes apply. No rollback can restore what has expired, so the counts of `keep`
-// and `backup` stay at their highest replaced values while an update or an atomic deployment is unfinished.
+// and `backup` stay at their highest replaced values while an update or an awaited deployment has not
+// succeeded.
 VolumeOptions effective_volume_options(const Store& store, const ClusterVolume& volume);
 
 }  // namespace panal

@@ -1,0 +1,360 @@
+#include "swarm/stacks/result.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/check.h"
+#include "model/cluster_state.h"
+#include "swarm/orchestrator/replica_count.h"
+#include "swarm/spec/restart_policy.h"
+#include "swarm/stacks/going_back.h"
+#include "swarm/verdict/release_evidence.h"
+
+namespace panal::stacks {
+
+struct DeploymentJudge::Member {
+  enum class Role {
+    kChanged,
+    kUnchanged,
+    kAlreadyDown,  // and unchanged
+    kRolledBack,   // by the swarm. The judgment is that of the previous spec.
+    kReplaced,     // by another request
+    kRemoved,      // by another request
+  };
+  std::string name;
+  Role role = Role::kChanged;
+  Judgment judgment = {};
+};
+
+static Judgment make_failure(const std::string& service, std::string message) {
+  return {
+      .verdict = Judgment::Verdict::kFailed, .status = "failed", .failure = {std::move(message), service}};
+}
+
+static DeploymentFailure describe_rolled_back(const Store& store, const Service& service, WallTime since) {
+  return describe_service_failure(store, service, "its update was rolled back: " + service.update->message,
+                                  since);
+}
+
+DeploymentJudge::DeploymentJudge(const Store& store, const StackHistory& history,
+                                 const StackDeployment& deployment, ReadReports read_reports, WallTime now,
+                                 WallTime term_start)
+    : store_(store),
+      history_(history),
+      deployment_(deployment),
+      plan_(deployment.current_plan()),
+      read_reports_(std::move(read_reports)),
+      now_(now),
+      term_start_(term_start),
+      must_complete_(find_awaited_completions(history)),
+      started_(deployment.started),
+      settled_(deployment.started),
+      deadline_(deployment.deadline) {
+  // The deadline may be unset, may have passed without a leader, or may stem from a clock that was wrong.
+  if (deployment.state == DeploymentState::kSending)
+    deadline_ = std::max(deployment.last_request, term_start) + kPatience;
+  else if (deadline_ <= term_start || deadline_ > now + kPatience)
+    deadline_ = now + kPatience;
+
+  for (const RecordedSpec& recorded : history.specs)
+    if (recorded.last_revision == 0 && recorded.first_revision > deployment.base_revision)
+      changed_.insert(recorded.spec.name);
+  for (const std::string& name : written_services()) {
+    const Service* service = find_stack_service(store, history.meta.id, name);
+    if (!service) continue;
+    if (is_job(service->spec.mode) && !plan_.restored_revision) changed_.insert(name);  // It runs again.
+    const Duration monitor = clamped_duration(effective_update_config(*service).monitor);
+    for (const std::string& id : store.indexes.tasks_by_service(service->meta.id)) {
+      const ClusterTask& task = *store.task(id);
+      if (task.attempt > 0 || task.meta.created < deployment.started) continue;
+      const bool is_starting = should_run(task) && is_placed(task) && task.started_at == WallTime{} &&
+                               task.status.wait_reason == WaitReason::kNone;
+      started_ = std::max(started_, is_starting ? now : task.started_at);
+      settled_ = std::max({settled_, started_, std::min(now, task.started_at + monitor)});
+    }
+  }
+}
+
+std::vector<std::string> DeploymentJudge::written_services() const {
+  std::set<std::string> names(plan_.judged.begin(), plan_.judged.end());
+  // A release before 0.18.0 has not listed them.
+  if (!plan_.restored_revision)
+    for (const DeploymentStep& step : plan_.steps) names.insert(step.service.spec.name);
+  for (const DeploymentStep& step : deployment_.pending_steps()) names.erase(step.service.spec.name);
+  if (deployment_.has_plan()) return {names.begin(), names.end()};
+
+  names = changed_;
+  for (const std::string& id : plan_.pruned)
+    if (const Service* pruned = store_.service(id)) names.erase(pruned->spec.name);
+  return {names.begin(), names.end()};
+}
+
+bool DeploymentJudge::is_changed(const std::string& name) const { return changed_.contains(name); }
+
+// A step leaves no rollback of an earlier deployment in the service's status.
+bool DeploymentJudge::is_rolled_back(const Service& service) const {
+  return !plan_.restored_revision && is_rolling_back(service) && is_changed(service.spec.name);
+}
+
+// An atomic deployment has the turn, so what others change is meant to join it, unless that is the image.
+bool DeploymentJudge::is_replaced(const Service& service) const {
+  const std::string& name = service.spec.name;
+  const RecordedSpec* current = history_.find_current(name);
+  const Revision* origin = current ? history_.find(current->first_revision) : nullptr;
+  if (!is_changed(name) || !origin || origin->deployment == deployment_.id || !deployment_.has_plan())
+    return false;
+  for (const RecordedSpec& written : std::views::reverse(history_.specs)) {
+    const Revision* revision = history_.find(written.first_revision);
+    const bool is_own = revision && revision->deployment == deployment_.id;
+    if (written.spec.name != name || (!is_own && written.first_revision > deployment_.base_revision))
+      continue;
+    const ContainerSpec &wanted = written.spec.task.container, &actual = service.spec.task.container;
+    return deployment_.is_atomic() ? wanted.image != actual.image : wanted != actual;
+  }
+  return true;
+}
+
+bool DeploymentJudge::has_timed_out() const {
+  return plan_.timeout_seconds > 0 &&
+         now_ - deployment_.started >= std::chrono::seconds(plan_.timeout_seconds);
+}
+
+Judgment DeploymentJudge::with_deadlines(Judgment judgment, const std::string& service) {
+  if (!judgment.is_open()) return judgment;
+  const bool was_down = !is_changed(service) && std::ranges::count(deployment_.already_down, service) > 0;
+  WallTime deadline = deadline_;
+  if (judgment.awaiting == Awaiting::kPlacement)
+    deadline = std::min(deadline, std::max(judgment.time, deployment_.started) + kShortPatience);
+  else if (judgment.awaiting == Awaiting::kRecovery && was_down)
+    deadline = std::min(deadline, settled_ + kShortPatience);
+
+  if (has_timed_out()) {
+    judgment.failure.message =
+        fmt::format("the timeout of {}s has passed: {}", plan_.timeout_seconds, judgment.failure.message);
+  } else if (judgment.is_progressing() || now_ < deadline || !has_elapsed(now_, term_start_, kTermGrace)) {
+    has_seen_wait_ = true;
+    has_seen_progress_ |= judgment.is_progressing();
+    if (judgment.awaiting == Awaiting::kMonitor)
+      next_monitor_end_ = std::min(next_monitor_end_.value_or(judgment.time), judgment.time);
+    return judgment;
+  }
+  judgment.verdict = Judgment::Verdict::kFailed;
+  return judgment;
+}
+
+WallTime DeploymentJudge::next_deadline() const {
+  return has_seen_progress_ && deadline_ < now_ + kPatience - 1min ? now_ + kPatience : deadline_;
+}
+
+Judgment DeploymentJudge::judge_member(const Service& service, std::optional<Goal> goal) {
+  const std::string& name = service.spec.name;
+  const bool is_own = stack_of(service.spec.labels) == history_.meta.id;
+  const WallTime since = goal || !is_own || is_changed(name) ? started_ : settled_;
+  return with_deadlines(judge(store_, service, read_reports_(service),
+                              goal ? *goal : choose_goal(store_, service, must_complete_), since, now_),
+                        name);
+}
+
+Judgment DeploymentJudge::judge_dependency(const StepDependency& dependency) {
+  const std::string& name = dependency.service;
+  const Service* service = find_stack_service(store_, history_.meta.id, name);
+  if (!service) return make_failure(name, "service " + name + ": another request has removed it");
+  if (is_rolled_back(*service))
+    return {.verdict = Judgment::Verdict::kFailed,
+            .failure = describe_rolled_back(store_, *service, deployment_.started)};
+  if (dependency.must_complete && service->spec.mode == ServiceMode::kGlobalJob)
+    if (const auto placed = check_global_placement(store_, nullptr, service->spec); !placed)
+      return make_failure(name, "service " + name + ": " + placed.error().message);
+  return judge_member(*service, dependency.must_complete ? Goal::kFinish : Goal::kStart);
+}
+
+std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
+  using enum Member::Role;
+  std::vector<Member> members;
+  const std::vector<std::string> names = written_services();
+  for (const std::string& name : names) {
+    const Service* service = find_stack_service(store_, history_.meta.id, name);
+    Member& member = members.emplace_back(Member{name});
+    if (!service) {
+      member = {name, kRemoved, make_failure(name, "service " + name + ": another request has removed it")};
+    } else if (is_replaced(*service)) {
+      member = {
+          name, kReplaced,
+          make_failure(name, "another request has updated service " + name + " before it was verified")};
+    } else {
+      const bool was_down = std::ranges::count(deployment_.already_down, name) > 0;
+      member.role = is_rolled_back(*service) ? kRolledBack
+                    : is_changed(name)       ? kChanged
+                    : was_down               ? kAlreadyDown
+                                             : kUnchanged;
+      member.judgment = judge_member(*service);
+    }
+  }
+  if (plan_.restored_revision || !deployment_.pending_steps().empty()) return members;
+
+  // New content of a secret or config also updates the services that the file does not have.
+  for (const ReplacedVersion& replaced : history_.replaced_versions) {
+    if (replaced.last_revision < deployment_.base_revision) continue;
+    for (const Index* users : {&store_.indexes.services_by_secret, &store_.indexes.services_by_config})
+      for (const std::string& id : (*users)(replaced.successor_id)) {
+        const Service& service = *store_.service(id);
+        if (!is_job(service.spec.mode) && std::ranges::count(plan_.pruned, id) == 0 &&
+            !std::ranges::binary_search(names, service.spec.name))
+          members.push_back(
+              {service.spec.name, is_rolled_back(service) ? kRolledBack : kChanged, judge_member(service)});
+      }
+  }
+  return members;
+}
+
+std::optional<DeploymentFailure> DeploymentJudge::find_early_failure() {
+  std::vector<Member> members = judge_members();
+  std::erase_if(members, [](const Member& member) {
+    return member.role == Member::Role::kUnchanged || member.role == Member::Role::kAlreadyDown;
+  });
+  Decision decision = decide_forward(members);
+  return decision.calls_for_undo ? std::optional(std::move(decision.failure)) : std::nullopt;
+}
+
+// The first row that applies to any service decides.
+Decision DeploymentJudge::decide_forward(const std::vector<Member>& members) const {
+  using enum Member::Role;
+  using enum DeploymentResult;
+  const auto find = [&members](std::initializer_list<Member::Role> roles, bool (Judgment::*test)() const) {
+    const auto found = std::ranges::find_if(members, [&](const Member& member) {
+      return std::ranges::count(roles, member.role) > 0 && (!test || (member.judgment.*test)());
+    });
+    return found == members.end() ? nullptr : &*found;
+  };
+  const Member* rolled_back = find({kRolledBack}, nullptr);
+  const auto describe_rollback = [&] {
+    const Service& service = *find_stack_service(store_, history_.meta.id, rolled_back->name);
+    return describe_rolled_back(store_, service, deployment_.started);
+  };
+  const bool is_atomic = deployment_.is_atomic();
+
+  if (const Member* gone = find({kRemoved}, nullptr))
+    return {is_atomic ? kFailed : kSuperseded, gone->judgment.failure, is_atomic};
+  if (const Member* replaced = find({kReplaced}, nullptr); replaced && !is_atomic)
+    return {kSuperseded, replaced->judgment.failure};
+  if (const Member* failed = find({kChanged, kRolledBack}, &Judgment::has_failed))
+    return {kFailed, failed->judgment.failure, is_atomic};
+  if (rolled_back && is_atomic) return {kFailed, describe_rollback(), true};
+  if (find({kChanged, kRolledBack}, &Judgment::is_open)) return {kOpen};
+  if (const Member* failed = find({kUnchanged}, &Judgment::has_failed))
+    return {kFailed, failed->judgment.failure, is_atomic};
+  if (find({kUnchanged, kAlreadyDown}, &Judgment::is_open)) return {kOpen};
+  if (const Member* replaced = find({kReplaced}, nullptr)) return {kSuperseded, replaced->judgment.failure};
+  if (const Member* down = find({kAlreadyDown}, &Judgment::has_failed)) {
+    Decision decision{kFailed, down->judgment.failure};
+    decision.failure.message += "; the service is unchanged and was already down";
+    return decision;
+  }
+  if (rolled_back) return {kRestored, describe_rollback()};
+  return succeed(members);
+}
+
+// A service is new until a deployment that has added it has succeeded.
+static uint64_t find_settled_revision(const StackHistory& history, const StackDeployment& deployment) {
+  uint64_t revision = deployment.base_revision;
+  for (auto i = static_cast<size_t>(&deployment - history.deployments.data()); i > 0; --i) {
+    const StackDeployment& earlier = history.deployments[i - 1];
+    if (earlier.result != DeploymentResult::kFailed || earlier.plan.pruned.empty()) break;
+    revision = std::min(revision, earlier.base_revision);
+  }
+  return revision;
+}
+
+// Returns the name of a service that the deployment removes although it ran, or an empty string.
+static std::string find_pruned_server(const Store& store, const StackHistory& history,
+                                      const StackDeployment& deployment) {
+  for (const auto& [name, recorded] : history.specs_of(deployment.base_revision)) {
+    const Service* service = find_stack_service(store, history.meta.id, name);
+    const bool is_displaced = !service && recorded->evidence && !recorded->evidence->has_finished;
+    const bool is_pruned = service && std::ranges::count(deployment.plan.pruned, service->meta.id) > 0 &&
+                           count_replicas(store, *service).running > 0;
+    if (!is_job(recorded->spec.mode) && (is_displaced || is_pruned)) return name;
+  }
+  return {};
+}
+
+// A new server that has quit looks like a one-time command, so it must not take the place of one that ran.
+Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
+  CHECK(std::ranges::all_of(members, &Judgment::is_verified, &Member::judgment));
+  Decision decision{DeploymentResult::kSucceeded};
+  const auto settled = history_.specs_of(find_settled_revision(history_, deployment_));
+  for (const Member& member : members) {
+    const Service* service = find_stack_service(store_, history_.meta.id, member.name);
+    if (!service || !member.judgment.has_finished || !may_finish(service->spec) ||
+        must_complete_.contains(member.name) || settled.contains(member.name))
+      continue;
+    const std::string server =
+        deployment_.is_awaited() ? find_pruned_server(store_, history_, deployment_) : "";
+    if (!server.empty())
+      return {DeploymentResult::kFailed,
+              {fmt::format("service {}: its tasks have exited with code 0, but it may replace {}: if it is a "
+                           "one-time command, give it the mode replicated-job",
+                           member.name, server),
+               member.name},
+              deployment_.is_atomic()};
+    decision.warnings.push_back(
+        "service " + member.name +
+        " is not running: its tasks have exited with code 0, and its restart policy accepts that");
+  }
+  return decision;
+}
+
+// It awaits each service that could return to its newer version, even once another has failed.
+Decision DeploymentJudge::decide_going_back(const std::vector<Member>& members) const {
+  Decision decision{deployment_.undo ? DeploymentResult::kRestored : DeploymentResult::kSucceeded};
+  const Member* failed = nullptr;
+  const bool are_changes_open = std::ranges::any_of(members, [](const Member& member) {
+    return member.role == Member::Role::kChanged && member.judgment.is_open();
+  });
+  bool is_open = false;
+  for (const Member& member : members) {
+    const bool is_own = member.role == Member::Role::kChanged || member.role == Member::Role::kUnchanged;
+    if (!is_own && !deployment_.undo) return {DeploymentResult::kSuperseded, member.judgment.failure};
+    if (!is_own) continue;
+    const bool may_return = !has_timed_out() && find_newer_version(history_, deployment_, member.name);
+    if (may_return && member.judgment.is_open()) return {DeploymentResult::kOpen};
+    is_open |= member.judgment.is_open();
+    if (!member.judgment.has_failed() || (member.role == Member::Role::kUnchanged && are_changes_open))
+      continue;
+    if (may_return) decision.returning.push_back(member.name);
+    if (may_return || !failed) failed = &member;
+  }
+  if (!failed) return is_open ? Decision{DeploymentResult::kOpen} : decision;
+  decision.result = DeploymentResult::kFailed;
+  decision.failure = failed->judgment.failure;
+  return decision;
+}
+
+// The exit code of a rollback promises that the previous version runs.
+Decision DeploymentJudge::decide_stopped() {
+  const Service* service = find_stack_service(store_, history_.meta.id, deployment_.failure.service);
+  if (!service || !is_rolled_back(*service)) return {DeploymentResult::kFailed};
+  const Judgment judgment = judge_member(*service);
+  return {judgment.is_verified() ? DeploymentResult::kRestored
+          : judgment.is_open()   ? DeploymentResult::kOpen
+                                 : DeploymentResult::kFailed};
+}
+
+Decision DeploymentJudge::decide_result() {
+  if (deployment_.state == DeploymentState::kSuperseded) return {DeploymentResult::kSuperseded};
+  if (deployment_.state == DeploymentState::kStopped) return decide_stopped();
+  // A manager before 0.18.0 has ended it.
+  if (!deployment_.is_active() && deployment_.is_atomic())
+    return {deployment_.state == DeploymentState::kSucceeded ? DeploymentResult::kSucceeded
+                                                             : DeploymentResult::kFailed};
+  CHECK(deployment_.pending_steps().empty());
+  const std::vector<Member> members = judge_members();
+  const Decision decision = plan_.restored_revision ? decide_going_back(members) : decide_forward(members);
+  CHECK(!decision.calls_for_undo ||
+        (decision.result == DeploymentResult::kFailed && deployment_.is_atomic()));
+  return decision;
+}
+
+}  // namespace panal::stacks

@@ -1,0 +1,13 @@
+// Decides whether the tasks of a service wait for something that has an end of its own. It does no I/O.
+#pragma once
+#include "store/store.h"
+
+namespace panal::stacks {
+
+// Whether a task is pulling its image, awaits its health check or a restore, or is in its stop grace period,
+// or one of the service's volumes is being copied.
+bool has_task_in_progress(const Store& store, const Service& service, WallTime now);
+// Whether the task is about to release its address, ports, devices and data.
+bool is_in_stop_grace(const ClusterTask& task, WallTime now);
+
+}  // namespace panal::stacks
