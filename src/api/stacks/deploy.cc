@@ -37,7 +37,7 @@ Task<Result<StartedDeployment>> deploy_stack(SwarmWriter& writer, std::string st
   CO_TRY(DeploymentStart start, co_await check_turn(writer, stack, request.ticket, request.predecessor));
   start.mode = request.is_atomic ? DeploymentMode::kAtomic : DeploymentMode::kPlain;
   CO_TRY(PlannedDeployment planned, co_await plan_deployment(writer, stack, request));
-  CO_TRYV(co_await take_turn(writer, stack, start));
+  CO_TRYV(co_await claim_turn(writer, stack, start));
   const Result<> sent = co_await send_to_leader(writer, stack, start.id, request, planned);
   if (!sent) co_await abandon_turn(writer, stack, start, sent.error().message);
   co_return StartedDeployment{start.id, std::move(planned.results), sent.has_value()};

@@ -113,7 +113,7 @@ class RollbackWriter {
     }
     CO_TRYV(check_is_unchanged(writer_.store()));
     start->restored_revision = rollback_.revision;
-    CO_TRYV(co_await take_turn(writer_, stack_, *start));
+    CO_TRYV(co_await claim_turn(writer_, stack_, *start));
     if (const Result<> sent = co_await hand_over(start->id, options); !sent) {
       co_await abandon_turn(writer_, stack_, *start, sent.error().message);
       co_return fail(sent.error());

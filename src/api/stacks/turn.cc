@@ -58,7 +58,7 @@ Task<Result<DeploymentStart>> check_turn(const SwarmWriter& writer, std::string 
                             .predecessor = last};
 }
 
-Task<Result<>> take_turn(SwarmWriter& writer, std::string stack, DeploymentStart start) {
+Task<Result<>> claim_turn(SwarmWriter& writer, std::string stack, DeploymentStart start) {
   writer.set_deployment(start.id);
   CO_TRYV(co_await writer.propose(
       [&](const Context& context) -> Result<Command> { return begin_deployment(context, stack, start); }));

@@ -20,7 +20,7 @@ const StackDeployment* find_stored_deployment(const Store& store, const std::str
 Task<Result<DeploymentStart>> check_turn(const SwarmWriter& writer, std::string stack, std::string ticket,
                                          std::optional<std::string> after = std::nullopt);
 // The writer's later commands belong to the deployment. With kConflict, nothing has changed.
-Task<Result<>> take_turn(SwarmWriter& writer, std::string stack, DeploymentStart start);
+Task<Result<>> claim_turn(SwarmWriter& writer, std::string stack, DeploymentStart start);
 // Fails a deployment that cannot be handed over to the leader.
 Task<void> abandon_turn(SwarmWriter& writer, std::string stack, DeploymentStart start, std::string reason);
 

@@ -1,8 +1,9 @@
-"""What a user may do with the deployments of others."""
+"""What a user may do with the deployments of others, and with a rollback that the leader writes in parts."""
 
 import json
 
-from access.base import ShopCase, spec
+from access.base import ShopCase, spec, volume
+from access.world import STACK
 from lab import until
 from panal_cli import panal
 
@@ -43,3 +44,13 @@ class OthersDeploymentTest(ShopCase):
         rows = map(json.loads, panal(self.host, "audit", "--format", "json").check().lines)
         self.assertCountEqual([(row["User"], row["Action"]) for row in rows if row["Action"].startswith("stack") and row["Result"] == "ok"],
                               [("socket", "stack deploy"), ("socket", "stack cancel"), ("socket", "stack rollback (automatic)"), ("ci", "stack dismiss")])
+
+
+class UserRollbackTest(ShopCase):
+    def test_a_rollback_moves_a_volume_that_an_admin_has_named(self):
+        data = volume("customers") | {"VolumeOptions": {"Labels": {STACK: "shop"}}}
+        for removals, name in (([], "shop_db"), ([{"Kind": "service", "ID": "shop_db"}], "shop_store")):
+            self.host.api("POST", SHOP + "deploy", {"Steps": [*removals, {"Kind": "service", "Spec": spec(name, data)}]}).expect(200)
+            until(lambda: self.host.api("GET", SHOP + "deployments").json[-1]["Result"] == "succeeded", "the deployment has succeeded")
+        self.user.api("POST", SHOP + "rollback").expect(200)
+        self.assertEqual([service["Spec"]["Name"] for service in self.host.api("GET", "/services").json], ["shop_db"])

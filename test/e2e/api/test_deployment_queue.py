@@ -1,4 +1,4 @@
-"""The HTTP API of a stack's queue, its deployments and its rollbacks. No service has a task."""
+"""The HTTP API of a stack's queue, its deployments and its rollbacks."""
 
 from access.base import spec
 from case import SwarmCase
@@ -83,3 +83,12 @@ class DeploymentQueueTest(SwarmCase):
         self.api("POST", "back/rollback?revision=2").expect(409)
         self.assertEqual(self.api("POST", f"back/rollback?revision=2&ticket={ticket}&wait=1&follow=1").expect(200).json["ID"], ticket)
         self.assertEqual(self.result("back", ticket)["Result"], "succeeded")
+
+    def test_a_service_that_may_finish_becomes_a_job(self):
+        service = step("once_migrate", "true")
+        service["Spec"]["TaskTemplate"]["RestartPolicy"] = {"Condition": "none"}
+        self.deploy("once", service)
+        before = self.inspect("once_migrate")["ID"]
+        service["Spec"]["Mode"] = {"ReplicatedJob": {}}
+        self.assertEqual(self.deploy("once", service | {"ID": before}, Atomic=True)["Result"], "succeeded")
+        self.assertIn("ReplicatedJob", self.inspect("once_migrate")["Spec"]["Mode"])
