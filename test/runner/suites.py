@@ -67,19 +67,22 @@ class Suites:
         return self.unit_tests("sanitized-unit", "build-asan/bin/unit", self.builds.sanitized("unit"), "PANAL_SEEDS=30")
 
     @staticmethod
-    def simulators(suite: str, command: str, build: Job, first: int, cluster: int, volumes: int, backups: int, others: int) -> list[Job]:
-        totals = {"cluster": cluster, "volumes": volumes, "engine": others, "membership": others, "paths": others, "backups": backups}
+    def simulators(suite: str, command: str, build: Job, first: int,
+                   cluster: int, deployments: int, volumes: int, backups: int, others: int) -> list[Job]:
+        totals = {"cluster": cluster, "deployments": deployments, "volumes": volumes,
+                  "engine": others, "membership": others, "paths": others, "backups": backups}
         return [Job(suite, name + suffix, f"{command} {'' if name == 'cluster' else '--' + name} {seeds}", (build,))
                 for name, total in totals.items() for suffix, seeds in seed_ranges(first, max(1, total), 500)]
 
     def sim(self) -> list[Job]:
         seeds = int(os.environ.get("SIM_SEEDS", 10_000 if self.level is Level.RELEASE else 24))
-        totals = (seeds // 5, seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, seeds // 2, seeds // 2, seeds)
+        half = seeds // 2
+        totals = (seeds // 5, half, seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, half, half, half, seeds)
         return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
 
     def sanitized_sim(self) -> list[Job]:
         seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 16))
-        totals = (seeds // 4, seeds // 2, 3 * seeds, seeds)
+        totals = (seeds // 4, seeds // 2, seeds // 2, 3 * seeds, seeds)
         return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, *totals)
 
     def fuzz(self) -> list[Job]:

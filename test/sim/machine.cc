@@ -1,17 +1,37 @@
 #include "sim/machine.h"
 
 #include "agent/facts/task_ports.h"
+#include "base/text.h"
 #include "base/version.h"
 
 namespace panal::sim {
 
 static constexpr Duration kRouteCheckPause = 10s;
 static constexpr Duration kObservationDelay = 200ms;
+static constexpr Duration kWarmUpTime = 8s;
+static constexpr const char* kPreviousVersion = "0.17.0";
 
 static std::unexpected<Error> process_gone_error() { return fail(Code::kCancelled, "the process is gone"); }
 
 bool can_start(const std::string& image) {
   return !image.starts_with("broken") && !image.contains("@sha256:bad");
+}
+
+std::vector<uint16_t> listening_ports(const Container& c, MonoTime now) {
+  if (!c.healthy || c.image.starts_with("silent")) return {};
+  const Duration uptime = now - c.healthy_since;
+  if (c.image.starts_with("misbound") || (c.image == kDebuggedServerImage && uptime < kLateServerDelay))
+    return {kDebugPort};
+  if (c.image == kLateServerImage && uptime < kLateServerDelay) return {};
+  if (c.image.starts_with("warming") && uptime < kWarmUpTime) return {};
+  return {kServerPort};
+}
+
+// Returns 0 unless the container is a database with a mount.
+static int64_t data_format_of(const Container& c) {
+  constexpr std::string_view kPrefix = "database-";
+  if (!c.image.starts_with(kPrefix) || c.mounts.empty()) return 0;
+  return *parse_int(c.image.substr(kPrefix.size(), c.image.find(':') - kPrefix.size()));
 }
 
 Machine::Machine(SimLoop& world, Random random, std::string hostname)
@@ -22,6 +42,19 @@ Machine::Machine(SimLoop& world, Random random, std::string hostname)
 
 void Machine::connect_usb_stick() {
   usb_stick_ = UsbStick::kConnected;
+  notify_description_changed();
+}
+
+void Machine::run_previous_release() {
+  runs_previous_release_ = true;
+  notify_description_changed();
+}
+
+void Machine::emit(const Container& c, ContainerEvent event) const {
+  if (on_container_event) on_container_event(*this, c, event);
+}
+
+void Machine::notify_description_changed() {
   if (!executor_ || executor_->dead_) return;
   executor_->loop_.post([executor = executor_] { executor->description_changed.emit(); });
 }
@@ -51,7 +84,10 @@ void Machine::set_standalone(const std::string& name, ContainerStatus status) {
 void Machine::mark_healthy(Container& c) {
   c.healthy = true;
   c.healthy_since = world_.now();
-  if (!executor_ || !executor_->facts) return;
+  if (const int64_t format = data_format_of(c)) data_formats_[c.mounts.front().source] = format;
+  emit(c, ContainerEvent::kHealthy);
+  if (c.image.starts_with("warming")) world_.call_after(kWarmUpTime, [this] { notify_facts_changed(); });
+  if (executor_ && !executor_->facts) return;
   notify_facts_changed();
   for (const Duration uptime : {kSettledUptime, kLateServerDelay, kLongUptime})
     world_.call_after(uptime, [this] { notify_facts_changed(); });
@@ -62,6 +98,7 @@ void Machine::exit_container(const std::string& id, uint64_t run_id, int code) {
   if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
   it->second.running = it->second.healthy = false;
   it->second.exit_code = code;
+  if (code == 0 && !it->second.is_stopping) emit(it->second, ContainerEvent::kFinished);
   notify_changed();
 }
 
@@ -77,19 +114,39 @@ void Machine::start(Container& c) {
   c.running = true;
   c.run_id = ++last_run_id_;
   c.exit_code = 0;
-  if (!c.image.starts_with("slow"))
-    mark_healthy(c);
-  else
-    world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, run_id = c.run_id] {
-      auto it = containers.find(id);
-      if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
-      mark_healthy(it->second);
-      notify_changed();
-    });
+  emit(c, ContainerEvent::kStarted);
+  schedule_health(c);
+  schedule_own_exit(c);
+}
+
+bool Machine::has_newer_data(const Container& c) const {
+  if (data_format_of(c) == 0) return false;
+  const auto format = data_formats_.find(c.mounts.front().source);
+  return format != data_formats_.end() && format->second > data_format_of(c);
+}
+
+void Machine::schedule_health(Container& c) {
+  if (c.image.starts_with("unhealthy") || has_newer_data(c)) return;
+  if (!c.image.starts_with("slow") && !c.image.starts_with("database")) return mark_healthy(c);
+  world_.call_after(random_.between(Duration(500ms), Duration(4s)), [this, id = c.id, run_id = c.run_id] {
+    auto it = containers.find(id);
+    if (it == containers.end() || it->second.run_id != run_id || !it->second.running) return;
+    mark_healthy(it->second);
+    notify_changed();
+  });
+}
+
+void Machine::schedule_own_exit(const Container& c) {
   if (c.image.starts_with("flaky"))
     schedule_exit(c, random_.between(Duration(100ms), Duration(20s)), 1);
-  else if (c.image.starts_with("crashing"))
+  else if (c.image.starts_with("crashing") || has_newer_data(c))
     schedule_exit(c, random_.between(Duration(10ms), Duration(2s)), 1);
+  else if (c.image.starts_with("aborting") || c.image.starts_with("unhealthy"))
+    schedule_exit(c, random_.between(Duration(4s), Duration(6s)), 1);
+  else if (c.image.starts_with("quitting"))
+    schedule_exit(c, random_.between(Duration(10ms), Duration(1s)), 0);
+  else if (c.image.starts_with("lengthy"))
+    schedule_exit(c, kLengthyRunTime, 0);
   else if (c.image.starts_with("batch"))
     schedule_exit(c, random_.between(Duration(100ms), Duration(10s)), 0);
   else if (random_.chance(failure_rate))
@@ -129,7 +186,10 @@ Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
   c.id = "c-" + t.meta.id;
   c.task_id = t.meta.id;
   c.service_id = t.service_id;
+  c.service_name = t.service_name;
   c.image = t.spec.container.image;
+  c.mounts = t.spec.container.mounts;
+  c.is_routed = t.spec.joins_http_network;
   c.slot = t.slot;
   c.devices = t.devices;
   c.spec_version = t.spec_version;
@@ -158,8 +218,11 @@ Task<Result<Executor::Exit>> FakeExecutor::wait(std::string id, std::function<vo
     if (dead_ || interrupted_) co_return process_gone_error();
     auto it = machine_.containers.find(id);
     if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
-    if (!it->second.running) co_return Exit{it->second.exit_code, ""};
-    on_health(it->second.healthy, 4242);
+    const Container& c = it->second;
+    if (!c.running && !c.is_stopping && c.image.starts_with("unhealthy"))
+      co_return Exit{c.exit_code, "unhealthy container", FailureCause::kUnhealthy};
+    if (!c.running) co_return Exit{c.exit_code, ""};
+    on_health(c.healthy, 4242);
     (void)co_await changed_.wait(loop_);
   }
 }
@@ -184,9 +247,10 @@ Task<Result<>> FakeExecutor::stop(std::string id) {
   if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
   if (!it->second.running) co_return fail(Code::kNotModified, "already stopped");
   check_unrouted(it->second);
-  machine_.schedule_exit(it->second,
-                         random.chance(0.1) ? Duration(10s) : random.between(Duration(1ms), Duration(1s)),
-                         random.chance(0.5) ? 0 : 143);
+  it->second.is_stopping = true;
+  const Duration longest_stop = data_format_of(it->second) > 0 ? 6s : 1s;
+  const Duration stop_time = random.chance(0.1) ? 10s : random.between(Duration(1ms), longest_stop);
+  machine_.schedule_exit(it->second, stop_time, random.chance(0.5) ? 0 : 143);
   const uint64_t run_id = it->second.run_id;
   for (;;) {
     it = machine_.containers.find(id);
@@ -229,6 +293,12 @@ bool FakeExecutor::is_waiting_for_devices(const std::string& id) {
   });
 }
 
+std::vector<Mount> FakeExecutor::mounts(const std::string& id) {
+  const auto it = machine_.containers.find(id);
+  if (dead_ || it == machine_.containers.end() || machine_.runs_previous_release_) return {};
+  return it->second.mounts;
+}
+
 std::optional<TaskUsage> FakeExecutor::usage(const std::string& id) {
   const auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) return std::nullopt;
@@ -260,7 +330,7 @@ NodeDescription FakeExecutor::describe() {
   NodeDescription d;
   d.hostname = machine_.hostname_;
   d.architecture = "x86_64";
-  d.engine_version = kVersion;
+  d.engine_version = machine_.runs_previous_release_ ? kPreviousVersion : kVersion;
   d.device_offer = machine_devices(machine_.usb_stick_);
   d.nano_cpus = 4'000'000'000;
   d.memory_bytes = int64_t{8} << 30;
@@ -292,14 +362,10 @@ void FakeExecutor::schedule_observation() {
 NodeFacts FakeExecutor::observe() const {
   NodeFacts observed;
   for (const auto& [id, c] : machine_.containers) {
-    if (!c.running || !task_ports_.contains(c.task_id)) continue;
+    if (!c.running || !(c.is_routed || task_ports_.contains(c.task_id))) continue;
     const Duration uptime = c.healthy ? loop_.now() - c.healthy_since : Duration(0);
     PortFacts& ports = observed.tasks[c.task_id];
-    const bool is_late = c.image == kLateServerImage || c.image == kDebuggedServerImage;
-    if (c.healthy && (!is_late || uptime >= kLateServerDelay))
-      ports.reachable = {kServerPort};
-    else if (c.healthy && c.image == kDebuggedServerImage)
-      ports.reachable = {kDebugPort};
+    ports.reachable = listening_ports(c, loop_.now());
     if (uptime >= kSettledUptime) ports.uptime = uptime >= kLongUptime ? Uptime::kLong : Uptime::kSettled;
   }
   for (const auto& [container_name, container] : machine_.standalone_)

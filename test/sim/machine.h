@@ -1,7 +1,14 @@
 // The fake containers of a simulated machine, and the Executor that controls them. Containers survive a
-// process crash but not a power loss. The image name selects their behavior: "app" keeps running, "flaky"
-// fails after a while and "crashing" at once, "slow" becomes healthy late, "batch" exits successfully,
-// "missing" cannot be pulled, and "broken" or a digest "@sha256:bad..." fails to start.
+// process crash but not a power loss. The start of the image's name selects their behavior:
+//
+//   app                        keeps running
+//   crashing, aborting, flaky  fail at once, after a few seconds, and after up to 20 seconds
+//   quitting, batch, lengthy   exit with code 0 at once, within 10 seconds, and after kLengthyRunTime
+//   slow, unhealthy            pass their health check late, and never
+//   warming, misbound, silent  listen after a few seconds, only on kDebugPort, and never
+//   database-N                 becomes healthy late, converts its data to format N, refuses a later format,
+//                              and stops slowly
+//   missing, broken            cannot be pulled, and fail to start, as does a digest "@sha256:bad..."
 #pragma once
 #include "agent/executor.h"
 #include "agent/fact_source.h"
@@ -11,18 +18,20 @@
 
 namespace panal::sim {
 
-// Every task listens on kServerPort. One with a late image opens it after a delay, and one with
+// A server listens on kServerPort. One with a late image opens it after a delay, and one with
 // kDebuggedServerImage listens on kDebugPort until then.
 constexpr uint16_t kServerPort = 80, kDebugPort = 5005;
 constexpr const char* kDebuggedServerImage = "app-late:debug";
 constexpr const char* kLateServerImage = "app-late:1";
-constexpr Duration kLateServerDelay = std::chrono::minutes(3);
+constexpr Duration kLateServerDelay = std::chrono::minutes(3), kLengthyRunTime = std::chrono::seconds(40);
 
 struct Container {
-  std::string id, task_id, service_id, image;
+  std::string id, task_id, service_id, service_name, image;
   uint64_t slot = 0, spec_version = 0, run_id = 0;
   std::vector<NamedDevice> devices;
-  bool running = false, healthy = false;
+  std::vector<Mount> mounts;
+  bool is_routed = false;  // by the HTTP ingress
+  bool running = false, healthy = false, is_stopping = false;
   int exit_code = 0;
   double cpu_ns = 0;  // As of `measured`.
   MonoTime measured, healthy_since;
@@ -30,6 +39,9 @@ struct Container {
 
 // Returns true if a container of this image starts when no fault is injected.
 bool can_start(const std::string& image);
+std::vector<uint16_t> listening_ports(const Container& container, MonoTime now);
+
+enum class ContainerEvent { kStarted, kHealthy, kFinished /* It has exited with code 0 by itself. */ };
 
 class FakeExecutor;
 
@@ -46,25 +58,36 @@ class Machine {
   std::function<void(const std::string& what)> violate;
   // Returns the share of a CPU that each task of the service uses.
   std::function<double(const std::string& service_id)> cpu_share;
+  std::function<void(const Machine&, const Container&, ContainerEvent)> on_container_event;  // May be unset.
   void lose_power();
+  // From now on, the node reports the previous release, and lets a task start beside that of a removed
+  // service.
+  void run_previous_release();
   // Adds or changes a standalone container with a restart policy. kRestarting means a crash loop.
   void set_standalone(const std::string& name, ContainerStatus status);
 
  private:
   friend class FakeExecutor;
   void start(Container& c);
+  void schedule_health(Container& c);
+  void schedule_own_exit(const Container& c);
+  bool has_newer_data(const Container& c) const;
   void mark_healthy(Container& c);
   void exit_container(const std::string& id, uint64_t run_id, int code);
   void schedule_exit(const Container& c, Duration after, int code);
   void notify_changed();
   void notify_facts_changed();
+  void notify_description_changed();
+  void emit(const Container& c, ContainerEvent event) const;
   void connect_usb_stick();
 
   SimLoop& world_;
   Random random_;
   std::string hostname_;
   UsbStick usb_stick_ = UsbStick::kAbsent;
+  bool runs_previous_release_ = false;
   uint64_t last_run_id_ = 0;
+  std::map<std::string, int64_t> data_formats_;       // By the source of a database's mount.
   std::map<std::string, ContainerFacts> standalone_;  // By name.
   FakeExecutor* executor_ = nullptr;
 };
@@ -99,6 +122,7 @@ class FakeExecutor final : public Executor, private FactSource {
   std::map<std::string, std::string> task_containers() override;
   Stage stage(const std::string& container_id) override;
   bool is_waiting_for_devices(const std::string& container_id) override;
+  std::vector<Mount> mounts(const std::string& container_id) override;
   Task<Result<>> apply_tables(const Assignments& assignments) override;
   NodeDescription describe() override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;

@@ -63,7 +63,7 @@ ClusterShape draw_shape(Random random) {
 ClusterShape draw_small_shape(Random random) {
   ClusterShape shape;
   shape.has_alerts = true;
-  shape.managers = random.chance(0.8) ? 3 : 1;
+  shape.managers = random.chance(0.35) ? 3 : 1;
   shape.workers = 2;
   shape.retention = draw_shape(random).retention;
   return shape;
@@ -215,7 +215,9 @@ std::string Scenario::demote_after_failure() {
 
 void Scenario::judge_deployments(std::vector<std::string>& steps) {
   Operator user(world, raft.store_checker().store(), [this] { return explain_unconverged(); });
-  std::ranges::move(run_deployment_trial(user, world.random.fork(14)), std::back_inserter(steps));
+  // The worlds of adjacent seeds draw the same numbers, one step apart.
+  const Random random = Random(world.seed).fork(14);
+  std::ranges::move(run_deployment_trial(user, random), std::back_inserter(steps));
   raft.compare_stores();
 }
 
@@ -240,6 +242,7 @@ Outcome run(uint64_t seed, bool verbose, bool only_deployments) {
   const bool has_started = world.bootstrap();
   if (has_started && only_deployments) {
     reason.clear();
+    scenario.alerts.set_up();
     scenario.alerts.put_in_order();
     scenario.judge_deployments(out.judged_steps);
   } else if (has_started) {

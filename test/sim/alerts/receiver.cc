@@ -58,7 +58,7 @@ void AlertReceiver::accept(AlertMessage message, MonoTime now) {
   if (on_firing) on_firing(message);
 }
 
-bool AlertReceiver::is_firing(ProblemKind kind, const std::string& object) const {
+bool AlertReceiver::is_firing(const OpenProblemKind& kind, const std::string& object) const {
   for (const auto& [id, problems] : firing_)
     for (const Problem& problem : problems)
       if (problem.kind == kind && problem.object == object) return true;

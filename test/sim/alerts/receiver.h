@@ -18,7 +18,7 @@ class AlertReceiver {
   Result<HttpResponse> receive(const HttpClientRequest& request, MonoTime now);
   // Returns true if a delivered alert that is not resolved has this problem. A shortened alert stands for the
   // problems of the version that was refused.
-  bool is_firing(ProblemKind kind, const std::string& object) const;
+  bool is_firing(const OpenProblemKind& kind, const std::string& object) const;
   bool is_any_firing() const { return !firing_.empty(); }
   // Forgets the alerts that are not resolved. A full queue may have dropped their last messages.
   void forget_firing() { firing_.clear(); }

@@ -1,282 +1,469 @@
 #include "sim/stacks/deployment_trial.h"
 
-#include <fmt/format.h>
-
 #include "model/cluster_state.h"
+#include "sim/stacks/disturbances.h"
+#include "sim/stacks/releases.h"
 #include "swarm/control/lookup.h"
-#include "swarm/control/services.h"
-#include "swarm/stacks/deployment.h"
+#include "swarm/control/secrets.h"
 
 namespace panal::sim {
 
 namespace {
 
-constexpr const char* kTrialStack = "shop";
-constexpr const char* kTrialVolume = "shop_data";
-constexpr const char* kMountedSecret = "shop_key";
-constexpr const char* kUnplaceableImage = "app:nowhere";
-constexpr Duration kDeploymentLimit = 10min;
+constexpr Duration kTrialWaitLimit = 10min, kOverdueAlertLimit = 20min;
 
-struct StackFile {
-  struct Entry {
-    std::string image;
-    uint64_t replicas = 1;
-    std::string variable = {};  // Only other writers set it.
+std::vector<SimNode*> find_active_nodes(const Operator& user) {
+  std::vector<SimNode*> nodes;
+  for (const auto& node : user.world.nodes)
+    if (const Node* stored = user.store.node(node->node_id());
+        stored && stored->spec.availability == Availability::kActive)
+      nodes.push_back(node.get());
+  return nodes;
+}
+
+// Lets a node run the previous release in some seeds, and returns it.
+SimNode* draw_older_node(Operator& user, Random& random) {
+  if (!random.chance(0.3)) return nullptr;
+  const NodeRole role = random.chance(0.3) ? NodeRole::kManager : NodeRole::kWorker;
+  std::vector<SimNode*> nodes = find_active_nodes(user);
+  std::erase_if(nodes, [role](const SimNode* node) { return node->role() != role; });
+  if (nodes.empty()) return nullptr;
+  SimNode* node = random.pick(nodes);
+  node->machine->run_previous_release();
+  const std::string version = node->process->executor.describe().engine_version;
+  const auto is_reported = [&] {
+    const bool is_stored = user.store.node(node->node_id())->description.engine_version == version;
+    return is_stored ? "" : "a node does not report its release";
   };
-  std::map<std::string, Entry> services;  // Their names sort in the order of deployment.
-  std::map<std::string, std::string> secrets;
-  std::string keep;  // an option of the volume
-
-  std::string text() const {
-    std::string out = keep;
-    for (const auto& [name, entry] : services)
-      out += fmt::format(" {}={}x{}{}", name, entry.image, entry.replicas, entry.variable);
-    for (const auto& [name, content] : secrets) out += " " + name + "=" + content;
-    return out;
-  }
-};
+  user.wait_for(is_reported, kTrialWaitLimit);
+  return node;
+}
 
 class DeploymentTrial {
+  using enum ShopRole;
+  using enum DeployOutcome;
+  using Changes = Releases::Changes;
+  using Direction = ContainerChecker::Direction;
+
  public:
   DeploymentTrial(Operator& user, Random random)
-      : user_(user), world_(user.world), store_(user.store), random_(random) {}
+      : user_(user),
+        world_(user.world),
+        random_(random),
+        older_node_(draw_older_node(user, random_)),
+        has_results_(!older_node_ || older_node_->role() == NodeRole::kWorker),
+        releases_(random_.fork(1), has_results_ ? Releases::Managers::kCurrent : Releases::Managers::kMixed),
+        containers_(world_),
+        results_(user, containers_, has_results_),
+        disturbances_(user, containers_, results_, random_.fork(2),
+                      std::bind_front(&DeploymentTrial::note, this)),
+        working_(results_.working) {}
 
   std::vector<std::string> run() && {
     world_.note("---- deployments");
-    // The nodes of this simulator cannot hold a volume, so its service has no task.
-    working_ = {{{"shop_db", {"slow:0"}},
-                 {"shop_files", {"app:0", 0}},
-                 {"shop_job", {"batch:0"}},
-                 {"shop_web", {"app:0", 2}}},
-                {{kMountedSecret, "0"}, {"shop_route", "0"}},
-                "daily:9"};
-    deploy(working_, Expectation::kSuccess);
-    for (int round = 0; round < 2 && world_.violation().empty(); ++round) {
-      const bool follows_failure = random_.chance(0.2);
-      if (follows_failure) break_without_undo();
-      StackFile next = next_release();
-      const bool is_broken = random_.chance(0.65);
-      if (is_broken) break_release(next);
-      deploy(next, is_broken ? Expectation::kUndo : Expectation::kSuccess);
-    }
+    if (older_node_) note("a " + std::string(name_of(older_node_->role())) + " runs the previous release");
+    create_stack();
+    if (can_continue()) run_scenario();
+    if (can_continue() && !run_last_scenario()) run_scenario();
     return std::move(steps_);
   }
 
  private:
-  enum class Expectation { kSuccess, kUndo };
-
+  bool can_continue() const { return world_.violation().empty(); }
   void note(const std::string& step) {
     world_.note("deployments: " + step);
     steps_.push_back("deployment: " + step);
   }
-  void expect(bool holds, const std::string& otherwise) const {
-    if (!holds) world_.violate("deployments: " + otherwise);
-  }
-  const StackDeployment* active() const { return control::find_active_deployment(store_, kTrialStack); }
-
-  StackFile next_release() {
-    const std::string version = std::to_string(++version_);
-    StackFile next = working_;
-    for (auto& [name, entry] : next.services) {
-      entry.variable.clear();
-      if (random_.chance(0.5)) entry.image = entry.image.substr(0, entry.image.find(':') + 1) + version;
-    }
-    for (auto& [name, content] : next.secrets)
-      if (random_.chance(0.5)) content = version;
-    if (random_.chance(0.5)) next.keep = "daily:" + version;
-    if (random_.chance(0.4) && next.services.erase("shop_extra") == 0)
-      next.services["shop_extra"] = {"app:" + version};
-    return next;
+  void expect_none(const std::string& rule, const std::string& problem) const {
+    if (!problem.empty()) world_.violate("deployments: " + rule + ": " + problem);
   }
 
-  void break_release(StackFile& file) {
-    const std::vector<std::string> names = {"shop_db", "shop_job", "shop_new", "shop_web"};
-    const std::vector<std::string> images = {"crashing:1", "crashing:1", "broken:1", "missing:1",
-                                             kUnplaceableImage};
-    const std::string& name = random_.pick(names);
-    note(file.services[name].image = random_.pick(images));
+  void run_scenario() {
+    const uint64_t roll = random_.below(100);
+    if (roll < 25) return undo_broken_release();
+    if (roll < 43) return fail_without_undo();
+    if (roll < 60) return roll_back_sound_release();
+    if (roll < 68) return remove_and_deploy();
+    if (roll < 80 && has_results_) return queue_releases();
+    if (roll < 84 && has_results_ && working_.has(kMigration)) return exceed_timeout();
+    deploy_sound_release(releases_.next(working_));
   }
 
-  void break_without_undo() {
-    note("a plain one has failed before");
-    StackFile file = next_release();
-    file.services.erase("shop_extra");
-    if (working_.services.contains("shop_extra"))
-      file.services["shop_extra"] = working_.services["shop_extra"];
-    file.services["shop_web"].image = "crashing:plain";
-    start(file, DeploymentMode::kPlain);
-    user_.wait_for(
-        [this] {
-          return active() || !is_rollout_paused(**control::find_service(store_, "shop_web"))
-                     ? "an update does not pause"
-                     : "";
-        },
-        kDeploymentLimit);
-  }
-
-  ServiceSpec spec_of(const control::Context& context, const StackFile& file, const std::string& name) const {
-    const StackFile::Entry& entry = file.services.at(name);
-    ServiceSpec spec = simple_service(name, entry.image);
-    spec.labels[kStackLabel] = kTrialStack;
-    spec.replicas = entry.replicas;
-    spec.task.restart.delay = Duration(500ms).count();
-    if (!entry.variable.empty()) spec.task.container.env = {entry.variable};
-    if (entry.image == kUnplaceableImage) spec.task.placement.constraints = {"node.hostname==none"};
-    if (name == "shop_job") spec.mode = ServiceMode::kReplicatedJob;
-    if (name == "shop_db") spec.update = UpdateConfig{.failure_action = FailureAction::kRollback};
-    if (name == "shop_web") spec.task.container.secrets = {{.file_name = "key", .name = kMountedSecret}};
-    if (name == "shop_files") {
-      Mount& mount = spec.task.container.mounts.emplace_back();
-      mount.type = "volume";
-      mount.source = kTrialVolume;
-      mount.target = "/data";
-      mount.driver_name = kClusterVolumeDriver;
-      mount.driver_options = {{"keep", file.keep}};
-    }
-    control::normalize_service_spec(context, spec);
-    return spec;
-  }
-
-  DeploymentPlan plan_of(const control::Context& context, const StackFile& file) const {
-    DeploymentPlan plan;
-    for (const auto& [name, entry] : file.services) {
-      DeploymentStep step{{spec_of(context, file, name)}};
-      if (name == "shop_job") step.dependencies = {{.service = "shop_db"}};
-      if (name == "shop_web" && waits_for_job_)
-        step.dependencies = {{.service = "shop_job", .must_complete = true}};
-      plan.steps.push_back(std::move(step));
-    }
-    for (const std::string& id : context.store.indexes.services_by_stack(kTrialStack))
-      if (!file.services.contains(context.store.service(id)->spec.name)) plan.pruned.push_back(id);
-    return plan;
-  }
-
-  void begin(const std::string& id, DeploymentMode mode, const std::string& predecessor) {
-    user_.submit([&](const control::Context& context) {
-      return control::begin_deployment(context, kTrialStack, id, mode, predecessor);
-    });
-  }
-
-  void start(const StackFile& file, DeploymentMode mode) {
-    world_.note("deployments: " + file.text());
-    const std::string predecessor = std::exchange(id_, "deployment" + std::to_string(random_.next()));
-    begin(id_, mode, predecessor);
-    if (random_.chance(0.2)) {
-      note("a second one is refused");
-      begin("second", DeploymentMode::kAtomic, random_.chance(0.5) ? id_ : predecessor);
-    }
-    for (const auto& [name, content] : file.secrets)
-      user_.submit([&](const control::Context& context) -> Result<Command> {
-        TRY(Command command,
-            control::deploy_secret(context, kTrialStack, Kind::kSecret,
-                                   {name, base64_encode(content), {{kStackLabel, kTrialStack}}}));
-        control::hold_back_services(command, {"shop_web"});
-        command.author.deployment = id_;
-        return command;
-      });
-    user_.submit([&](const control::Context& context) {
-      return control::hand_over_deployment(context, kTrialStack, id_, plan_of(context, file));
-    });
-  }
-
-  // The database is the first step, which would overwrite an earlier write.
-  void write_concurrently(StackFile& deployed) {
-    user_.wait_for([this] { return active() && active()->applied_steps == 0 ? "no step is applied" : ""; },
-                   kDeploymentLimit);
-    const bool scales = random_.chance(0.5);
-    note(scales ? "another writer scales" : "another writer sets a variable");
-    StackFile::Entry& entry = deployed.services["shop_db"];
-    if (scales)
-      working_.services["shop_db"].replicas = entry.replicas = 3 - entry.replicas;
+  // These leave a stack that no file describes. Returns false if none has run.
+  bool run_last_scenario() {
+    const uint64_t roll = random_.below(100);
+    const bool waits_for_data = working_.layout.data && !working_.layout.web_dependencies.empty();
+    if (!has_results_) return false;
+    if (roll < 20 && waits_for_data)
+      refuse_newer_data();
+    else if (roll >= 20 && roll < 35 && working_.has(kWorker))
+      deploy_beside_down_service();
+    else if (roll == 99 && working_.has(kMigration))
+      hang_migration();
     else
-      working_.services["shop_db"].variable = entry.variable = "DEBUG=" + std::to_string(version_);
-    user_.update_service("shop_db", [&](ServiceSpec& spec) {
-      if (scales)
-        spec.replicas = entry.replicas;
-      else
-        spec.task.container.env = {entry.variable};
+      return false;
+    return true;
+  }
+
+  // ---- Rounds
+
+  DeployMode draw_plain_mode() {
+    return has_results_ && random_.chance(0.6) ? DeployMode::kWait : DeployMode::kDetach;
+  }
+  DeployMode draw_mode() { return random_.chance(0.5) ? DeployMode::kAtomic : draw_plain_mode(); }
+  DeployOptions draw_options(DeployMode mode) {
+    return {.mode = mode,
+            .departure = random_.chance(0.3) ? Departure::kAfterSending : Departure::kNever,
+            .has_rival = random_.chance(0.1)};
+  }
+
+  Submission& begin_round(Submission submission) {
+    containers_.begin_round();
+    if (has_results_ || !submission.is_rollback)
+      containers_.expect_order(submission.file,
+                               submission.is_rollback ? Direction::kRestored : Direction::kForward);
+    return results_.submit(std::move(submission));
+  }
+
+  void end_round() {
+    for (const std::string& outcome : results_.end_round()) note(outcome);
+  }
+
+  void run_round(Submission submission) {
+    begin_round(std::move(submission));
+    disturbances_.inject();
+    end_round();
+  }
+
+  void disturb(Submission& submission) {
+    const bool is_editable = is_intact_ && submission.options.mode == DeployMode::kAtomic;
+    if (disturbances_.inject(is_editable ? &submission : nullptr)) previous_.reset();
+  }
+
+  // ---- Deployments
+
+  void set_worker_label(const std::string& value) {
+    user_.update_node(*worker_node_, [&](NodeSpec& spec) { spec.labels[kWorkerNodeLabel] = value; });
+  }
+
+  void create_stack() {
+    std::vector<SimNode*> nodes = find_active_nodes(user_);
+    worker_node_ = random_.pick(nodes);
+    // Neither a manager nor a node of the previous release keeps a second writer away.
+    if (!has_results_) std::erase(nodes, older_node_);
+    const SimNode* data_node = older_node_ && has_results_ ? older_node_ : random_.pick(nodes);
+    const StackFile file = releases_.first(user_.store.node(data_node->node_id())->description.hostname);
+    if (file.has(kWorker)) set_worker_label("yes");
+    if (random_.chance(0.06)) undo_first_release(file);
+    deploy_new_stack(file);
+  }
+
+  void deploy_new_stack(const StackFile& file) {
+    containers_.forget_migrations();
+    deploy_sound_release(file);
+    previous_.reset();
+  }
+
+  void undo_first_release(StackFile file) {
+    note("the first release is broken");
+    releases_.set_program(file, kWeb, "crashing");
+    run_round({file, draw_options(DeployMode::kAtomic), {kRestored}});
+    if (!user_.store.indexes.services_by_stack(kShopStack).empty())
+      expect_none("wrong stack", "the undo of the first release leaves a service");
+    user_.wait_for([this] { return containers_.find_leftover(working_); }, kTrialWaitLimit);
+  }
+
+  void deploy_sound_release(StackFile file) {
+    previous_ = working_;
+    Submission& submission = begin_round({std::move(file), draw_options(draw_mode()), {kSucceeded}});
+    disturb(submission);
+    end_round();
+    results_.settle();
+    is_intact_ = true;
+  }
+
+  void remove_and_deploy() {
+    note("stack rm");
+    for (const auto& [role, entry] : working_.services) user_.remove_service(entry.name);
+    StackFile file = releases_.next(working_);
+    releases_.set_program(file, kWeb, "app");
+    is_intact_ = false;
+    deploy_new_stack(file);
+  }
+
+  Submission draw_broken_release(DeployMode mode, Changes changes, ShopRole& broken) {
+    Submission submission{releases_.next(working_, changes), draw_options(mode)};
+    broken = releases_.break_service(submission.file, working_, mode != DeployMode::kDetach);
+    submission.expected = {mode == DeployMode::kAtomic ? kRestored : kFailed};
+    submission.failing_service = submission.file.services[broken].name;
+    note("broken: " + program_of(submission.file.services[broken]));
+    return submission;
+  }
+
+  void disturb_broken_release(Submission& submission, ShopRole broken) {
+    const bool has_closed_port = program_of(submission.file.services[broken]) == "silent";
+    if (broken == kWeb && random_.chance(has_closed_port ? 0.7 : 0.2))
+      disturbances_.crash_leader_after_stop(working_.services[kWeb]);
+    else
+      disturb(submission);
+  }
+
+  void undo_broken_release() {
+    ShopRole broken = kWeb;
+    // An undo takes back an earlier failure only for the services that its own file has.
+    const Changes changes = is_intact_ ? Changes::kAny : Changes::kOnlyImages;
+    Submission& submission = begin_round(draw_broken_release(DeployMode::kAtomic, changes, broken));
+    // The service that has failed goes back at once if a migration is still running.
+    const bool may_migrate_beside_web =
+        working_.has(kMigration) && std::ranges::count(working_.layout.web_dependencies, kMigration) == 0;
+    if (has_results_ && is_intact_ && !may_migrate_beside_web)
+      containers_.expect_order(working_, Direction::kRestored);
+    disturb_broken_release(submission, broken);
+    end_round();
+    results_.settle();
+    is_intact_ = true;
+  }
+
+  void fail_without_undo() {
+    if (!has_results_ || random_.chance(0.3)) return undo_after_plain_failure();
+    ShopRole broken = kWeb;
+    Submission& submission = begin_round(draw_broken_release(draw_plain_mode(), Changes::kNoMode, broken));
+    const StackFile file = submission.file;
+    const DeployMode mode = submission.options.mode;
+    const bool may_roll_back = broken == kDatabase && file.layout.rolls_database_back;
+    if (may_roll_back) submission.expected.insert(kRestored);
+    disturb_broken_release(submission, broken);
+    end_round();
+    if (mode == DeployMode::kWait) check_nothing_is_lost(file, broken);
+
+    is_intact_ = false;
+    if (!may_roll_back && random_.chance(0.6)) {
+      note("a rollback follows a failure");
+      roll_back(working_);
+    } else {
+      note("a sound release follows a failure");
+      deploy_sound_release(releases_.next(working_));
+    }
+    previous_.reset();
+  }
+
+  // An awaited deployment that fails removes only the services whose places it has needed.
+  void check_nothing_is_lost(const StackFile& file, ShopRole broken) {
+    const auto is_omitted = [&](ShopRole role) {
+      return working_.has(role) &&
+             (!file.has(role) || file.services.at(role).name != working_.services[role].name);
+    };
+    std::vector<ShopRole> kept = {kWorker, kExtra};
+    if (std::ranges::count(file.dependencies_of(kWeb), broken) > 0) kept.push_back(kWeb);
+    for (const ShopRole role : kept)
+      if (is_omitted(role))
+        expect_none("pruned before the success", containers_.find_idle_server(working_, role));
+    if (can_continue() && read_kept_backups(user_.store) < working_.kept_backups)
+      expect_none("pruned before the success", "the volume keeps fewer backups");
+  }
+
+  void undo_after_plain_failure() {
+    note("a plain one has failed before");
+    StackFile file = releases_.next(working_, Changes::kOnlyImages);
+    releases_.set_program(file, kWeb, "crashing");
+    const std::string web = file.services[kWeb].name;
+    run_round({.file = file,
+               .options = draw_options(draw_plain_mode()),
+               .expected = {kFailed},
+               .failing_service = web});
+    const auto has_failed = [&]() -> std::string {
+      if (!is_rollout_paused(**control::find_service(user_.store, web))) return "an update does not pause";
+      const std::string idle = containers_.find_idle_server(file, kDatabase);
+      return idle.empty() ? containers_.find_unfinished_migration(file, MonoTime()) : idle;
+    };
+    user_.wait_for(has_failed, kTrialWaitLimit);
+    if (!can_continue()) return;
+
+    // An earlier version may be unable to read what the database has written since.
+    if (working_.layout.data) working_.services[kDatabase] = file.services[kDatabase];
+    is_intact_ = false;
+    undo_broken_release();
+    previous_.reset();
+  }
+
+  void queue_releases() {
+    note("a queue");
+    containers_.begin_round();
+    previous_.reset();
+    // An undo returns to what has been seen working, which an unverified predecessor would leave open.
+    const bool is_all_atomic = random_.chance(0.4);
+    StackFile file = working_;
+    Submission* last = nullptr;
+    for (int i = 0, count = random_.between(2, 4); i < count && can_continue(); ++i) {
+      Submission submission{releases_.next(file),
+                            draw_options(is_all_atomic ? DeployMode::kAtomic : draw_mode())};
+      releases_.set_program(submission.file, kWeb, "app");
+      Departure& departure = submission.options.departure;
+      if (i > 0 && random_.chance(0.25)) {
+        departure = random_.chance(0.6) ? Departure::kWithdraws : Departure::kInQueue;
+        submission.expected = {kAbandoned};
+      } else if (is_all_atomic && random_.chance(0.3)) {
+        if (random_.chance(0.2)) departure = Departure::kWhileSending;
+        releases_.set_program(submission.file, kWeb, "broken");
+        submission.expected = {kRestored};
+      } else {
+        file = submission.file;
+        submission.expected = {kSucceeded};
+      }
+      // The turn of a plain deployment ends before its result, so the next one may supersede it.
+      const bool will_begin = !submission.expected.contains(kAbandoned);
+      if (will_begin && last && last->options.mode != DeployMode::kAtomic) last->expected.insert(kSuperseded);
+      Submission& queued = results_.submit(std::move(submission));
+      if (will_begin) last = &queued;
+      world_.run_for(random_.between(Duration(0s), Duration(2s)));
+    }
+    disturbances_.inject();
+    end_round();
+    working_ = file;
+    results_.settle();
+  }
+
+  // ---- Rollbacks
+
+  void roll_back(StackFile target) {
+    run_round({.file = std::move(target),
+               .options = draw_options(draw_plain_mode()),
+               .expected = {kSucceeded},
+               .is_rollback = true});
+    results_.settle();
+    is_intact_ = true;
+  }
+
+  void rotate_secret(const std::string& content) {
+    user_.submit([&](const control::Context& context) -> Result<Command> {
+      TRY(const SecretObject* secret, control::find_secret(context.store, Kind::kSecret, kMountedSecret));
+      control::SecretSpec spec{kMountedSecret, base64_encode(content), secret->labels};
+      spec.labels.emplace(kVersionsLabel, "5");
+      return control::update_secret(context, Kind::kSecret, kMountedSecret, {secret->meta.version, spec});
     });
   }
 
-  void replace_leader() {
-    const SimNode* leader = world_.leader();
-    if (!leader) return;
-    note("the leader crashes");
-    world_.crash(leader->index, SimWorld::Crash::kProcess);
-    world_.run_for(random_.between(Duration(100ms), Duration(4s)));
-    world_.restart(leader->index);
+  void roll_back_sound_release() {
+    while (!previous_ && can_continue()) deploy_sound_release(releases_.next(working_));
+    if (!can_continue()) return;
+    StackFile target = *std::exchange(previous_, working_);
+    const uint64_t roll = random_.below(4);
+    note(roll == 0   ? "a rollback follows a scale"
+         : roll == 1 ? "a rollback follows a rotation"
+                     : "a rollback");
+    if (roll == 0) {
+      StackFile::Entry& web = working_.services[kWeb];
+      web.replicas = 3 - web.replicas;
+      user_.update_service(web.name, [&](ServiceSpec& spec) { spec.replicas = web.replicas; });
+    } else if (roll == 1) {
+      const std::string content = "rotated" + std::to_string(random_.next());
+      rotate_secret(target.secrets[kMountedSecret] = working_.secrets[kMountedSecret] = content);
+    }
+    if (roll <= 1) {
+      containers_.begin_round();
+      previous_.reset();
+      results_.settle();
+    }
+    roll_back(std::move(target));
   }
 
-  void deploy(StackFile file, Expectation expectation) {
-    start(file, DeploymentMode::kAtomic);
-    bool is_edited = false;
-    for (int i = 0; i < 2 && world_.violation().empty(); ++i) {
-      const auto has_ended = [this] { return !active(); };
-      if (world_.run_until(has_ended, random_.between(Duration(0s), Duration(8s)))) break;
-      if (random_.chance(0.25))
-        replace_leader();
-      else if (random_.chance(0.4) && !std::exchange(is_edited, true))
-        write_concurrently(file);
+  // The database converts its data, and then an undo or a rollback starts its earlier version.
+  void refuse_newer_data() {
+    StackFile file = releases_.next(working_, Changes::kOnlyImages);
+    const StackFile earlier = working_;
+    releases_.set_program(file, kDatabase, "database-2");
+    Submission submission{.expected = {kFailed}, .failing_service = file.services[kDatabase].name};
+    if (random_.chance(0.5)) {
+      note("an undo meets newer data");
+      releases_.set_program(file, kWeb, "crashing");
+      submission.file = file;
+      submission.options = draw_options(DeployMode::kAtomic);
+    } else {
+      note("a rollback meets newer data");
+      deploy_sound_release(file);
+      submission.file = earlier;
+      submission.options = draw_options(draw_plain_mode());
+      submission.is_rollback = true;
     }
-    user_.wait_for([this] { return active() ? "an atomic deployment does not end" : ""; }, kDeploymentLimit);
-    if (!world_.violation().empty()) return;
-
-    const StackDeployment outcome = store_.stacks.at(kTrialStack).deployments.back();
-    note(std::string(name_of(outcome.state)));
-    const bool must_succeed = expectation == Expectation::kSuccess;
-    expect(outcome.id == id_ &&
-               outcome.state == (must_succeed ? DeploymentState::kSucceeded : DeploymentState::kRolledBack),
-           fmt::format("the wrong outcome {}: {}", name_of(outcome.state), outcome.failure.message));
-    if (must_succeed) {
-      working_ = file;
-      // The other write may have come just after the success.
-      if ((*control::find_service(store_, "shop_db"))->meta.updated <= outcome.state_changed)
-        expect(find_idle_service().empty(), "success, but " + find_idle_service());
-    }
-    const std::string actual = read_stack().text();
-    expect(actual == working_.text(), "the stack is " + actual + " instead of " + working_.text());
-    user_.wait_for([this] { return find_idle_service(); }, kDeploymentLimit);
+    begin_round(std::move(submission));
+    containers_.ignore_order();
+    disturbances_.inject();
+    end_round();
+    const auto serves = [&] { return containers_.find_idle_server(file, kDatabase).empty(); };
+    if (!world_.run_until(serves, 2min))
+      expect_none("the newer version does not return", containers_.find_idle_server(file, kDatabase));
   }
 
-  StackFile read_stack() const {
-    StackFile file{.keep = store_.volume_by_name(kTrialVolume)->driver_options.at("keep")};
-    for (const auto& [name, content] : working_.secrets)
-      file.secrets[name] = (*control::find_secret(store_, Kind::kSecret, name))->data;
-    for (const std::string& id : store_.indexes.services_by_stack(kTrialStack)) {
-      const ServiceSpec& spec = store_.service(id)->spec;
-      file.services[spec.name] = {spec.task.container.image, spec.replicas,
-                                  join(spec.task.container.env, ",")};
-      for (const NamedReference& secret : spec.task.container.secrets)
-        expect(store_.secrets.at(secret.id).data == file.secrets[secret.name],
-               spec.name + " mounts another version of its secret");
-    }
-    return file;
+  // ---- What does not end by itself
+
+  void deploy_beside_down_service() {
+    note("an unchanged service is down");
+    set_worker_label("no");
+    const StackFile::Entry worker = working_.services[kWorker];
+    user_.wait_for([&] { return containers_.is_running(worker) ? "a task ignores its constraint" : ""; },
+                   kTrialWaitLimit);
+    StackFile file = releases_.next(working_, Changes::kOnlyImages);
+    file.services[kWorker] = worker;
+    file.services.erase(kExtra);
+    const DeployMode mode = random_.chance(0.7) ? DeployMode::kAtomic : DeployMode::kWait;
+    run_round(
+        {.file = file, .options = draw_options(mode), .expected = {kFailed}, .failing_service = worker.name});
+    if (working_.has(kExtra))
+      expect_none("pruned before the success", containers_.find_idle_server(working_, kExtra));
+    file.services.erase(kWorker);
+    if (!world_.run_until([&] { return containers_.find_idle_server(file).empty(); }, 1min))
+      expect_none("a down service undoes a sound release", containers_.find_idle_server(file));
   }
 
-  // Counts the containers on the machines, and not what the store says about them.
-  std::string find_idle_service() const {
-    for (const std::string& id : store_.indexes.services_by_stack(kTrialStack)) {
-      const Service& service = *store_.service(id);
-      if (is_job(service.spec.mode)) continue;
-      uint64_t healthy = 0;
-      for (const auto& node : world_.nodes)
-        for (const auto& [container_id, container] : node->machine->containers)
-          healthy += container.service_id == id && container.healthy &&
-                     container.image == service.spec.task.container.image;
-      if (healthy < service.spec.replicas || has_unfinished_update(service))
-        return service.spec.name + " does not work";
-    }
-    return "";
+  void exceed_timeout() {
+    note("a migration exceeds the timeout");
+    Submission submission{releases_.next(working_), draw_options(DeployMode::kAtomic), {kRestored}};
+    releases_.set_program(submission.file, kMigration, "lengthy");
+    submission.options.timeout = kLengthyRunTime - 5s;
+    const StackFile file = submission.file;
+    begin_round(std::move(submission));
+    const bool has_started =
+        world_.run_until(
+            [&] { return containers_.is_running(file.services.at(kMigration)) || results_.have_all_ended(); },
+            kTrialWaitLimit) &&
+        !results_.have_all_ended();
+    disturbances_.inject();
+    end_round();
+    if (has_started)
+      expect_none("a timeout kills a migration", containers_.find_unfinished_migration(file, MonoTime()));
+    results_.settle();
+  }
+
+  void hang_migration() {
+    note("a migration hangs");
+    StackFile file = releases_.next(working_);
+    releases_.set_program(file, kMigration, "app");
+    Submission& submission = begin_round({file, draw_options(DeployMode::kAtomic), {kRestored}});
+    const StackFile::Entry& migration = file.services[kMigration];
+    user_.wait_for([&] { return containers_.is_running(migration) ? "" : "a migration does not start"; },
+                   kTrialWaitLimit);
+    world_.run_for(1min);  // The alert about an earlier deployment must not count.
+    results_.wait_for_alert(/*failing_service=*/"", kOverdueAlertLimit);
+    if (submission.outcome != kOpen || !containers_.is_running(migration))
+      expect_none("a running migration has a deadline", migration.image);
+    submission.client->cancel();
+    end_round();
+    results_.settle();
   }
 
   Operator& user_;
   SimWorld& world_;
-  const Store& store_;
   Random random_;
-  const bool waits_for_job_ = random_.chance(0.5);
-  StackFile working_;
-  std::string id_;  // of the last deployment
-  int version_ = 0;
+  SimNode* const older_node_;  // may be null
+  const bool has_results_;
+  const SimNode* worker_node_ = nullptr;
+  Releases releases_;
+  ContainerChecker containers_;
+  ResultChecker results_;
+  Disturbances disturbances_;
+  StackFile& working_;
+  bool is_intact_ = false;             // The stack equals `working_`.
+  std::optional<StackFile> previous_;  // the default target of a rollback; unset: the trial does not know it
   std::vector<std::string> steps_;
 };
 

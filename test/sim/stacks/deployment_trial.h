@@ -1,13 +1,13 @@
-// Deploys releases of a stack while others write to it and the leader changes. Every atomic deployment must
-// end. A sound release must succeed with running containers, and a broken one must leave the last working
-// release, apart from the others' writes. The trial keeps that release by itself, and does not read it from
-// the stack's history.
+// Deploys releases of a stack and rolls them back, while others write to it and the leader changes. A sound
+// release must succeed, and a broken atomic one must leave the last working release, apart from the others'
+// writes. result_checker.h and container_checker.h have the invariants.
 #pragma once
 #include "sim/alerts/operator.h"
 
 namespace panal::sim {
 
-// Call it once all nodes are up and all clocks are right. Returns the names of what has occurred.
+// Call it once all nodes are up, all clocks are right and the alerts have a channel. Returns the names of
+// what has occurred.
 std::vector<std::string> run_deployment_trial(Operator& user, Random random);
 
 }  // namespace panal::sim
