@@ -90,8 +90,9 @@ Result<EarlierSpecs> write_earlier_specs(const Context& context, const StackHist
         deployment.undo ? RestoreTarget::Versions::kRestoredEverywhere : RestoreTarget::Versions::kRestored;
   for (size_t i = 0; i < pending.size(); ++i) {
     const std::string& name = pending[i].service.spec.name;
+    const bool was_removed = deployment.edits.contains(name) && !history.find_current(name);
     target.specs[name] = pending[i].service;
-    if (i < count)
+    if (i < count && !was_removed)
       target.untouched.erase(name);
     else
       target.untouched.insert(name);

@@ -48,7 +48,8 @@ class ServiceTrial {
       : store_(store),
         service_(service),
         goal_(goal),
-        reports_(goal == Goal::kStart || goal == Goal::kFinish ? TaskReports{} : reports),
+        reports_{goal == Goal::kStart || goal == Goal::kFinish ? ServicePorts{} : reports.ports,
+                 reports.has_unconfirmed_task},
         since_(since),
         now_(now),
         monitor_(clamped_duration(effective_update_config(service).monitor)),
@@ -149,8 +150,10 @@ class ServiceTrial {
       const ClusterTask& task = *slot.newest;
       if (find_evidence(slot) == Evidence::kFinished) {
         if (goal_ != Goal::kServe) continue;
-        return failed(because("its tasks have exited with code 0, whereas the previous ones kept running",
-                              task.meta.id));
+        return failed(
+            because("its tasks have exited with code 0, whereas the previous ones kept running; a one-time "
+                    "command needs the mode replicated-job",
+                    task.meta.id));
       }
       if (is_current_task(service_, task) && has_self_terminated(task) &&
           !next_restart(service_.spec.task.restart, task))

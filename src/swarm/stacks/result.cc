@@ -10,6 +10,7 @@
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/spec/restart_policy.h"
 #include "swarm/stacks/going_back.h"
+#include "swarm/stacks/task_progress.h"
 #include "swarm/verdict/release_evidence.h"
 
 namespace panal::stacks {
@@ -69,8 +70,8 @@ DeploymentJudge::DeploymentJudge(const Store& store, const StackHistory& history
     for (const std::string& id : store.indexes.tasks_by_service(service->meta.id)) {
       const ClusterTask& task = *store.task(id);
       if (task.attempt > 0 || task.meta.created < deployment.started) continue;
-      const bool is_starting = should_run(task) && is_placed(task) && task.started_at == WallTime{} &&
-                               task.status.wait_reason == WaitReason::kNone;
+      const bool is_starting =
+          should_run(task) && task.started_at == WallTime{} && is_task_in_progress(store, task, now);
       started_ = std::max(started_, is_starting ? now : task.started_at);
       settled_ = std::max({settled_, started_, std::min(now, task.started_at + monitor)});
     }
@@ -152,7 +153,9 @@ Judgment DeploymentJudge::judge_member(const Service& service, std::optional<Goa
   const std::string& name = service.spec.name;
   const bool is_own = stack_of(service.spec.labels) == history_.meta.id;
   const WallTime since = goal || !is_own || is_changed(name) ? started_ : settled_;
-  return with_deadlines(judge(store_, service, read_reports_(service),
+  TaskReports reports = read_reports_(service);
+  if (plan_.ignores_ports) reports.ports = {};
+  return with_deadlines(judge(store_, service, reports,
                               goal ? *goal : choose_goal(store_, service, must_complete_), since, now_),
                         name);
 }

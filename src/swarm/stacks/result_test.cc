@@ -236,6 +236,19 @@ TEST_CASE("rollback: it follows the stored dependencies") {
   CHECK(cluster.history().latest() == latest + 1);
 }
 
+TEST_CASE("rollback: it does not create a service that another request has removed meanwhile") {
+  ResultCluster cluster;
+  const auto needs_b = [](RecordedSpec& recorded) { recorded.dependencies = {{.service = "shop_b"}}; };
+  for (const char* image : {"image:2", "image:3"})
+    cluster.run(cluster.plan_with({{"a", image}, {"b", image}}, "a", needs_b));
+  cluster.start_rollback();
+  cluster.watch(2s);
+  cluster.apply(*control::remove_service(cluster.context(), "shop_a"));
+  cluster.finish();
+  CHECK(cluster.images() == StackImages{{"b", "image:2"}});
+  CHECK(cluster.deployment().result == DeploymentResult::kSuperseded);
+}
+
 TEST_CASE("rollback: its default target is the previous release, and a rotated secret stays") {
   ResultCluster cluster;
   const auto mounts_secret = [](RecordedSpec& recorded) {

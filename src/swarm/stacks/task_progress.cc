@@ -29,7 +29,7 @@ bool is_in_stop_grace(const ClusterTask& task, WallTime now) {
          !has_elapsed(now, task.meta.updated, grace + kShortestStop);
 }
 
-static bool is_task_in_progress(const Store& store, const ClusterTask& task, WallTime now) {
+bool is_task_in_progress(const Store& store, const ClusterTask& task, WallTime now) {
   const Node* node = store.node(task.node_id);
   if (!node || !is_node_serving(*node) || is_terminal(task.status.state)) return false;
   if (!should_run(task) || !task.serving) return is_in_stop_grace(task, now);

@@ -16,6 +16,10 @@ bool has_cause(const StackHistory& history, const RecordedSpec& recorded, Revisi
   return origin && origin->cause == cause;
 }
 
+bool has_run_with_data(const ServiceSpec& spec) {
+  return has_writable_mount(spec) && (spec.mode != ServiceMode::kReplicated || spec.replicas > 0);
+}
+
 // A spec together with the scales that have followed it.
 struct ServiceRelease {
   uint64_t revision = 0;  // the first
@@ -74,7 +78,7 @@ RestoreTarget choose_undo_target(const StackHistory& history) {
   std::vector<RecordedSpec*> returning;
   for (const DeploymentStep& step : deployment.plan.steps)
     if (const auto found = target.specs.find(step.service.spec.name);
-        found != target.specs.end() && !has_writable_mount(found->second.spec))
+        found != target.specs.end() && !has_run_with_data(found->second.spec))
       returning.push_back(&found->second);
 
   std::set<uint64_t> broken_releases;
