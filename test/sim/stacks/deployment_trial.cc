@@ -258,8 +258,8 @@ class DeploymentTrial {
     for (const ShopRole role : kept)
       if (is_omitted(role))
         expect_none("pruned before the success", containers_.find_idle_server(working_, role));
-    if (can_continue() && read_kept_backups(user_.store) < working_.kept_backups)
-      expect_none("pruned before the success", "the volume keeps fewer backups");
+    if (can_continue() && count_kept_snapshots(user_.store) < working_.kept_snapshots)
+      expect_none("pruned before the success", "the volume keeps fewer snapshots");
   }
 
   void undo_after_plain_failure() {

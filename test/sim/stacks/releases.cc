@@ -19,7 +19,7 @@ StackFile Releases::first(const std::string& data_hostname) {
                             .has_port = random_.chance(0.7),
                             .has_route = random_.chance(0.4)},
                  .secrets = {{kMountedSecret, "0"}, {kUnmountedSecret, "0"}},
-                 .kept_backups = 5};
+                 .kept_snapshots = 5};
   StackLayout& layout = file.layout;
   if (random_.chance(0.65)) {
     layout.data = draw_data_mount(random_);
@@ -64,7 +64,7 @@ StackFile Releases::next(StackFile file, Changes changes) {
   }
   for (auto& [name, content] : file.secrets)
     if (random_.chance(0.4)) content = std::to_string(version_);
-  if (random_.chance(0.5)) file.kept_backups = random_.between(1, 9);
+  if (random_.chance(0.5)) file.kept_snapshots = random_.between(1, 9);
   if (changes == Changes::kOnlyImages) return file;
 
   if (random_.chance(0.3) && file.services.erase(kExtra) == 0)

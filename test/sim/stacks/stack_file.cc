@@ -6,6 +6,7 @@
 #include "sim/alerts/operator.h"
 #include "swarm/control/lookup.h"
 #include "swarm/http_ingress/route.h"
+#include "swarm/volumes/declared_options.h"
 
 namespace panal::sim {
 
@@ -17,13 +18,13 @@ std::vector<ShopRole> StackFile::dependencies_of(ShopRole role) const {
   return role == ShopRole::kWeb ? layout.web_dependencies : std::vector<ShopRole>();
 }
 
-static Mount shop_volume_mount(int kept_backups) {
+static Mount shop_volume_mount(int kept_snapshots) {
   Mount mount;
   mount.type = "volume";
   mount.source = kShopVolume;
   mount.target = "/data";
   mount.driver_name = kClusterVolumeDriver;
-  mount.driver_options = {{"keep", fmt::format("{}{}", kKeepPrefix, kept_backups)}};
+  mount.driver_options = {{"keep", fmt::format("{}{}", kKeepPrefix, kept_snapshots)}};
   return mount;
 }
 
@@ -47,7 +48,7 @@ ServiceSpec StackFile::spec_of(ShopRole role) const {
     if (!layout.data_hostname.empty()) constraints.push_back("node.hostname==" + layout.data_hostname);
     if (layout.rolls_database_back) spec.update->failure_action = FailureAction::kRollback;
   } else if (role == ShopRole::kFiles) {
-    container.mounts = {shop_volume_mount(kept_backups)};
+    container.mounts = {shop_volume_mount(kept_snapshots)};
   } else if (role == ShopRole::kWeb) {
     container.secrets = {{.file_name = "key", .name = kMountedSecret}};
     if (layout.has_port) spec.ports = {{.target = kServerPort, .published = kShopPublishedPort}};
@@ -60,7 +61,7 @@ ServiceSpec StackFile::spec_of(ShopRole role) const {
 }
 
 static std::string describe_shop(const std::vector<ServiceSpec>& specs,
-                                 const std::map<std::string, std::string>& secrets, int kept_backups) {
+                                 const std::map<std::string, std::string>& secrets, int kept_snapshots) {
   std::vector<std::string> parts;
   for (const ServiceSpec& spec : specs)
     parts.push_back(fmt::format("{}={}{}{}", spec.name, spec.task.container.image,
@@ -68,17 +69,18 @@ static std::string describe_shop(const std::vector<ServiceSpec>& specs,
                                 join(spec.task.container.env, ",")));
   std::ranges::sort(parts);
   for (const auto& [name, content] : secrets) parts.push_back(name + "=" + content);
-  return fmt::format("{} keep={}", join(parts, " "), kept_backups);
+  return fmt::format("{} keep={}", join(parts, " "), kept_snapshots);
 }
 
 std::string StackFile::describe() const {
   std::vector<ServiceSpec> specs;
   for (const auto& [role, entry] : services) specs.push_back(spec_of(role));
-  return describe_shop(specs, secrets, kept_backups);
+  return describe_shop(specs, secrets, kept_snapshots);
 }
 
-int read_kept_backups(const Store& store) {
-  return std::stoi(store.volume_by_name(kShopVolume)->driver_options.at("keep").substr(kKeepPrefix.size()));
+int count_kept_snapshots(const Store& store) {
+  return static_cast<int>(
+      effective_volume_options(store, *store.volume_by_name(kShopVolume)).keep.at(0).count);
 }
 
 std::string describe_stored_stack(const Store& store) {
@@ -92,7 +94,8 @@ std::string describe_stored_stack(const Store& store) {
       if (const std::string& mounted = store.secrets.at(secret.id).data; mounted != secrets[secret.name])
         secrets[spec.name + "/" + secret.name] = mounted;
   }
-  return describe_shop(specs, secrets, read_kept_backups(store));
+  const std::string& keep = store.volume_by_name(kShopVolume)->driver_options.at("keep");
+  return describe_shop(specs, secrets, std::stoi(keep.substr(kKeepPrefix.size())));
 }
 
 }  // namespace panal::sim

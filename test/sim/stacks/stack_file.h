@@ -44,7 +44,7 @@ struct StackFile {
   StackLayout layout;
   std::map<ShopRole, Entry> services = {};
   std::map<std::string, std::string> secrets = {};
-  int kept_backups = 0;  // an option of the cluster volume
+  int kept_snapshots = 0;  // an option of the cluster volume
 
   bool has(ShopRole role) const { return services.contains(role); }
   // A service waits for the completion of the migration, and for the health of any other.
@@ -56,6 +56,7 @@ struct StackFile {
 
 // Describes the stored stack as StackFile::describe() does its file.
 std::string describe_stored_stack(const Store& store);
-int read_kept_backups(const Store& store);
+// Returns how many snapshots the nodes keep, which may be more than the stored option says.
+int count_kept_snapshots(const Store& store);
 
 }  // namespace panal::sim
