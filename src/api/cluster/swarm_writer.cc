@@ -53,6 +53,7 @@ Task<Result<Command>> SwarmWriter::propose(CommandBuilder build) {
   };
   if (!trial_) co_return co_await propose_with_retry(deps_, *manager_, build_and_sign);
   CO_TRY(Command command, build_and_sign(context()));
+  if (command.empty()) co_return command;
   // The copy has no allocator, which would release the ports that a service no longer publishes.
   for (Change& change : command.changes)
     if (Service* service = change.object ? std::get_if<Service>(&*change.object) : nullptr)

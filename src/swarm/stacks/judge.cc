@@ -209,6 +209,8 @@ class ServiceTrial {
       if (const TaskStatus& status = slot.newest->status;
           should_run(*slot.newest) && status.state < TaskState::kStarting && lacks_place(status.wait_reason))
         wait = open(Awaiting::kPlacement, status.error.empty() ? status.message : status.error, status.time);
+    if (wait)
+      wait->failure.message = fmt::format("service {} cannot be scheduled: {}", workload_.name, wait->status);
     return wait;
   }
 

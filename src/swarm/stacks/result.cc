@@ -290,6 +290,11 @@ Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
   const auto settled = history_.specs_of(find_settled_revision(history_, deployment_));
   for (const Member& member : members) {
     const Service* service = find_stack_service(store_, history_.meta.id, member.name);
+    if (const ServicePorts ports =
+            service && plan_.ignores_ports ? read_reports_(*service).ports : ServicePorts{};
+        ports.fault && (ports.fault->is_suspect || ports.is_failing()))
+      decision.warnings.push_back("service " + member.name + ": " +
+                                  describe_port_fault(*ports.fault, "task"));
     if (!service || !member.judgment.has_finished || !may_finish(service->spec) ||
         must_complete_.contains(member.name) || settled.contains(member.name))
       continue;

@@ -81,7 +81,10 @@ class StackObserver {
 
   std::optional<StackObservation> observe() && {
     const StackDeployment* active = history_.active_deployment();
-    const bool is_whole = !active || history_.latest() == active->base_revision;
+    const bool has_written_all = active && !active->is_atomic() &&
+                                 active->state == DeploymentState::kWatching &&
+                                 active->pending_steps().empty();
+    const bool is_whole = !active || history_.latest() == active->base_revision || has_written_all;
     seen_ = {.stack = history_.meta.id, .is_all_working = is_whole && !history_.revisions.back().has_worked};
     for (const RecordedSpec& recorded : history_.specs) {
       if (recorded.last_revision != 0) continue;
