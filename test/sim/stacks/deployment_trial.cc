@@ -216,8 +216,10 @@ class DeploymentTrial {
     // The service that has failed goes back at once if a migration is still running.
     const bool may_migrate_beside_web =
         working_.has(kMigration) && std::ranges::count(working_.layout.web_dependencies, kMigration) == 0;
-    if (has_results_ && is_intact_ && !may_migrate_beside_web)
+    if (has_results_ && !may_migrate_beside_web)
       containers_.expect_order(working_, Direction::kRestored);
+    else if (!is_intact_)
+      containers_.ignore_order();  // The undo may start an image that the broken file has too.
     disturb_broken_release(submission, broken);
     end_round();
     results_.settle();
@@ -234,7 +236,7 @@ class DeploymentTrial {
     if (may_roll_back) submission.expected.insert(kRestored);
     disturb_broken_release(submission, broken);
     end_round();
-    if (mode == DeployMode::kWait) check_nothing_is_lost(file, broken);
+    if (mode == DeployMode::kWait) check_nothing_is_lost(file);
 
     is_intact_ = false;
     if (!may_roll_back && random_.chance(0.6)) {
@@ -248,13 +250,13 @@ class DeploymentTrial {
   }
 
   // An awaited deployment that fails removes only the services whose places it has needed.
-  void check_nothing_is_lost(const StackFile& file, ShopRole broken) {
+  void check_nothing_is_lost(const StackFile& file) {
     const auto is_omitted = [&](ShopRole role) {
       return working_.has(role) &&
              (!file.has(role) || file.services.at(role).name != working_.services[role].name);
     };
     std::vector<ShopRole> kept = {kWorker, kExtra};
-    if (std::ranges::count(file.dependencies_of(kWeb), broken) > 0) kept.push_back(kWeb);
+    if (!control::find_service(user_.store, file.services.at(kWeb).name)) kept.push_back(kWeb);
     for (const ShopRole role : kept)
       if (is_omitted(role))
         expect_none("pruned before the success", containers_.find_idle_server(working_, role));
@@ -267,12 +269,16 @@ class DeploymentTrial {
     StackFile file = releases_.next(working_, Changes::kOnlyImages);
     releases_.set_program(file, kWeb, "crashing");
     const std::string web = file.services[kWeb].name;
-    run_round({.file = file,
-               .options = draw_options(draw_plain_mode()),
-               .expected = {kFailed},
-               .failing_service = web});
+    begin_round({.file = file,
+                 .options = draw_options(draw_plain_mode()),
+                 .expected = {kFailed},
+                 .failing_service = web});
+    // Without a result, only a paused update shows the failure, and a new leader may miss the monitor period.
+    if (has_results_) disturbances_.inject();
+    end_round();
     const auto has_failed = [&]() -> std::string {
-      if (!is_rollout_paused(**control::find_service(user_.store, web))) return "an update does not pause";
+      if (!has_results_ && !is_rollout_paused(**control::find_service(user_.store, web)))
+        return "an update does not pause";
       const std::string idle = containers_.find_idle_server(file, kDatabase);
       return idle.empty() ? containers_.find_unfinished_migration(file, MonoTime()) : idle;
     };
@@ -370,7 +376,6 @@ class DeploymentTrial {
   // The database converts its data, and then an undo or a rollback starts its earlier version.
   void refuse_newer_data() {
     StackFile file = releases_.next(working_, Changes::kOnlyImages);
-    const StackFile earlier = working_;
     releases_.set_program(file, kDatabase, "database-2");
     Submission submission{.expected = {kFailed}, .failing_service = file.services[kDatabase].name};
     if (random_.chance(0.5)) {
@@ -381,7 +386,8 @@ class DeploymentTrial {
     } else {
       note("a rollback meets newer data");
       deploy_sound_release(file);
-      submission.file = earlier;
+      if (!previous_) return;  // Another user's write has become the latest release.
+      submission.file = *previous_;
       submission.options = draw_options(draw_plain_mode());
       submission.is_rollback = true;
     }
