@@ -120,9 +120,11 @@ void advance_deployment(StackHistory& history, const Command& command) {
   set_deployment_state(deployment, transition.state, command.time);
 
   if (transition.state == kWatching || transition.state == kSucceeded || transition.state == kApplied) return;
-  for (Revision& revision : history.revisions)
-    revision.is_undone |=
-        revision.number > deployment.base_revision && revision.cause != RevisionCause::kRollback;
+  // What others write once the undo's plan is made stays.
+  if (!deployment.undo || transition.undo)
+    for (Revision& revision : history.revisions)
+      revision.is_undone |=
+          revision.number > deployment.base_revision && revision.cause != RevisionCause::kRollback;
   if (transition.state == kRolledBack)
     deployment.base_revision = command.author.restored_revision.value_or(0);
 }
