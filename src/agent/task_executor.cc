@@ -183,18 +183,6 @@ void TaskExecutor::cancel_prepare(const std::string& task_id) {
   if (const auto it = pulls_.find(task_id); it != pulls_.end()) it->second->cancel();
 }
 
-Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
-  TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
-  CO_TRYV(deps_.devices.admit(container.host, container.config));
-  CO_TRYV(co_await confine_mounts(deps_.containers.volumes(), task.spec, container.host.mounts));
-  CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
-  CO_TRY(auto endpoints, co_await make_endpoints(task, container.host));
-  CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
-                                                              std::move(container.host), std::move(endpoints),
-                                                              ContainerOrigin::kSwarm));
-  co_return created.id;
-}
-
 // Returns an endpoint that has only the driver options from the task's spec for this network. The spec may
 // name a network by its ID or by its name.
 static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, const std::string& name) {
@@ -233,8 +221,9 @@ static void add_host_port(const PortConfig& port, HostConfig& host) {
 
 // Returns the endpoints of the task's container by network name, including the egress bridge if the task
 // needs it. It also adds the task's host-mode ports to `host`.
-Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& task,
-                                                                           HostConfig& host) {
+static Task<Result<std::map<std::string, Endpoint>>> make_endpoints(Networks& networks,
+                                                                    const ClusterTask& task,
+                                                                    HostConfig& host) {
   std::map<std::string, Endpoint> endpoints;
   if (host.network_mode == "host" || host.network_mode == "none") co_return endpoints;
 
@@ -242,7 +231,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
   bool wants_external_access = false;
   bool has_local_gateway = host.network_mode == "bridge";
   for (const TaskNetwork& attachment : task.networks) {
-    CO_TRY(const Network* network, deps_.networks.find(attachment.network_id));
+    CO_TRY(const Network* network, networks.find(attachment.network_id));
     const bool is_overlay = network->driver == "overlay";
     is_on_ingress |= network->ingress;
     wants_external_access |= !network->ingress && !network->internal;
@@ -270,10 +259,22 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
   // A node-local network provides the default route, and otherwise the egress bridge does. A task on the
   // ingress network also uses that bridge for its host-mode ports.
   if (is_on_ingress ? has_host_ports || !has_local_gateway : wants_external_access && !has_local_gateway) {
-    CO_TRYV(co_await deps_.networks.ensure_egress_bridge());
+    CO_TRYV(co_await networks.ensure_egress_bridge());
     endpoints[kEgressBridge] = {};
   }
   co_return endpoints;
+}
+
+Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
+  TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
+  CO_TRYV(deps_.devices.admit(container.host, container.config));
+  CO_TRYV(co_await confine_mounts(deps_.containers.volumes(), task.spec, container.host.mounts));
+  CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
+  CO_TRY(auto endpoints, co_await make_endpoints(deps_.networks, task, container.host));
+  CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
+                                                              std::move(container.host), std::move(endpoints),
+                                                              ContainerOrigin::kSwarm));
+  co_return created.id;
 }
 
 // ---- Running a task

@@ -67,7 +67,6 @@ class TaskExecutor final : public Executor {
  private:
   Task<Result<>> apply_routed_tables(const Assignments& assignments, std::string data_address);
   Task<Result<std::string>> create_container(const ClusterTask& task);
-  Task<Result<std::map<std::string, Endpoint>>> make_endpoints(const ClusterTask& task, HostConfig& host);
 
   Deps deps_;
   // An outer address is one of the host itself, as opposed to the node's address inside the WireGuard tunnel.
