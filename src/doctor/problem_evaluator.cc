@@ -2,6 +2,7 @@
 
 #include "agent/fact_source.h"
 #include "doctor/address_checks.h"
+#include "doctor/deployment_checks.h"
 #include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
 #include "doctor/volume_checks.h"
@@ -85,6 +86,7 @@ DoctorReport ProblemEvaluator::evaluate(const LeaderReports& reports, const Prob
     check_volumes(Store(), reports.volumes, report);
   if (manager) check_images(manager->store(), reports.images, report);
   check_workloads(manager ? &manager->store() : nullptr, with_own_containers(reports.findings), report);
+  if (manager) check_deployments(manager->store(), loop_.wall_now(), report);
   check_http_ingress(reports.ingress, report);
   if (manager) check_floating_address(manager->store(), reports.findings, report);
   return report;

@@ -55,10 +55,11 @@ static bool is_swarm_warning(const Problem& problem) {
          problem.kind == ProblemKind::kNodeTransport;
 }
 
-// Many users choose these setups, and scripts take any warning of `docker info` for a fault.
-static bool is_advice_on_setup(const Problem& problem) {
+// Scripts take any warning of `docker info` for a fault. Many users choose these setups, and a failed
+// deployment is a hint only once its client has reported it.
+static bool is_quiet_hint(const Problem& problem) {
   return problem.kind == ProblemKind::kSingleManager || problem.kind == ProblemKind::kVolumesWithoutBackup ||
-         problem.kind == ProblemKind::kNoHealthCheck;
+         problem.kind == ProblemKind::kNoHealthCheck || problem.kind == ProblemKind::kDeploymentFailed;
 }
 
 std::vector<std::string> problem_warnings(const DoctorReport& report) {
@@ -66,7 +67,8 @@ std::vector<std::string> problem_warnings(const DoctorReport& report) {
   size_t count = 0;
   for (const std::vector<Problem>* list : {&report.problems, &report.hints})
     for (const Problem& problem : *list)
-      if (!is_swarm_warning(problem) && !is_advice_on_setup(problem) && ++count <= kMaxProblemWarnings)
+      if (!is_swarm_warning(problem) && !(list == &report.hints && is_quiet_hint(problem)) &&
+          ++count <= kMaxProblemWarnings)
         lines.push_back(warning_line(problem));
   if (count > lines.size())
     lines.push_back(

@@ -81,6 +81,13 @@ class ServiceCheck {
     if (is_paused) {
       problem.message = fmt::format("{} is paused: {}.", subject, service_.update->message);
       add_failed_replacement(problem);
+      // A forced update would keep the spec whose tasks fail.
+      if (is_rollback && verdict_.fault.reason == SlotFault::Reason::kFailing) {
+        problem.fix =
+            "Find the cause in its tasks' output, and update the service. If the newer version has changed "
+            "the data, the earlier one may be unable to run: deploy the newer version again.";
+        problem.commands = {"panal service logs --tail 20 " + name_};
+      }
       return problem;
     }
 
@@ -345,6 +352,7 @@ void check_services(const Store& store, WallTime now, DoctorReport& report) {
   for (const auto& [id, service] : store.services) {
     const bool is_global = service.spec.mode == ServiceMode::kGlobal;
     if (!is_global && !service.update && store.indexes.tasks_by_service(id).empty()) continue;
+    if (is_run_withheld(service)) continue;
     ServiceCheck check(store, now, diagnoser, full_disks, service);
     std::optional<Problem> of_tasks = is_job(service.spec.mode) ? check.check_job() : check.check_tasks();
     std::optional<Problem> of_update = check.check_update();
