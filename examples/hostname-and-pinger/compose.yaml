@@ -1,5 +1,5 @@
 # On one machine:  panal compose up -d --build
-# On a swarm:      panal stack deploy --wait --build -c compose.yaml hello
+# On a swarm:      panal stack deploy --atomic --build -c compose.yaml hello
 services:
   hostname:
     build: .

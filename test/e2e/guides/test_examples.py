@@ -84,7 +84,7 @@ class SwarmTest(SwarmCase):
 
     def test_hostname_is_updated_and_takes_a_bad_update_back(self):
         host = self.cluster.host(1)
-        run(host, "hostname-and-pinger", "panal", "stack", "deploy", "--wait", "--build", "-c", "compose.yaml", "hello", MONITOR="300ms").check()
+        run(host, "hostname-and-pinger", "panal", "stack", "deploy", "--atomic", "--build", "-c", "compose.yaml", "hello", MONITOR="300ms").check()
         self.cluster.wait_tasks("hello_hostname", 3)
         self.assertTrue(self.greets("Saludos desde"))
         self.assertIn("Saludos desde", Client.of_node(self.cluster, 2).wait("hostname.localhost").text)
