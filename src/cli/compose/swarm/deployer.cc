@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cli/compose/swarm/displacement.h"
 #include "cli/compose/swarm/leader_progress.h"
-#include "cli/compose/swarm/removal.h"
+#include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "cli/compose/swarm/single_writes.h"
 #include "cli/compose/swarm/stack_snapshot.h"
@@ -47,8 +47,7 @@ static Result<Plan> preview_project(const Context& ctx, const Project& project, 
                                     StackSteps& steps) {
   Context dry_run = with_deployment_header(ctx);
   dry_run.dry_run = true;
-  ServiceImages images(dry_run, project, options);
-  TRY(ProjectSteps made, read_stack_steps(dry_run, project, options, images));
+  TRY(ProjectSteps made, read_stack_steps(dry_run, project, options));
   steps = std::move(made.steps);
   TRY(const auto deployments, client::StackApi(dry_run.client, project.name).deployments());
   const Sender sender = deployments && fits_one_request(steps) ? Sender::kLeader : Sender::kClient;
@@ -104,7 +103,8 @@ static Result<Outcome> send_in_parts(const Context& ctx, const Project& project,
   if (is_atomic || outcome.exit_code != 0 || options.wait == WaitMode::kNo || turn.ticket().empty())
     return outcome;
 
-  TRYV(turn.wait());
+  TRY(const bool has_turn, turn.renew());
+  if (!has_turn) return fail(Code::kConflict, "another deployment has begun before this one was verified");
   TRY(const auto verified, deploy_through_leader(reader.client, project.name, turn,
                                                  {.kept = deployed_names(project, options)}, options));
   return verified.value_or(outcome);
@@ -113,16 +113,13 @@ static Result<Outcome> send_in_parts(const Context& ctx, const Project& project,
 // The steps depend on the stack's current objects, so they are made at the deployment's turn.
 static Result<Outcome> send_stack(const Context& ctx, const Project& project, const DeployOptions& options) {
   const Context reader = with_deployment_header(ctx);
-  ServiceImages images(reader, project, options);
-  // A slow registry must not use up the turn.
-  if (options.resolve_image != ResolveImage::kNever) {
-    TRY(const auto services, reader.client.services().list(stack_filter(project.name)));
-    TRYV(images.pin(services));
-  }
   for (;;) {
     Turn turn(reader.client, project.name, options);
     TRYV(turn.wait());
-    TRY(ProjectSteps made, read_stack_steps(reader, project, options, images));
+    TRY(ProjectSteps made, read_stack_steps(reader, project, options));
+    TRY(const bool has_turn, turn.renew());
+    if (!has_turn)
+      return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
     if (!turn.predecessor() || !fits_one_request(made.steps))
       return send_in_parts(ctx, project, turn, std::move(made.steps), options);
     if (options.atomic != Atomic::kNo && has_removals(made.steps))

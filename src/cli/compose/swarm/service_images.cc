@@ -127,6 +127,7 @@ Result<std::map<std::string, PinnedImage>> ServiceImages::pin(
     if (exists && options_.steps.recreate_policy(service) == RecreatePolicy::kNever) continue;
     auto image = pin_service(service, exists ? &*found : nullptr);
     if (!image) return fail(wrap("service " + service, image.error()));
+    image->registry_auth = credentials_for(image->reference);
     images[service] = std::move(*image);
   }
   return images;

@@ -19,10 +19,8 @@ class ServiceImages {
   // themselves.
   Result<> prepare(const std::string& service);
   // Returns the image of each service that gets a step, pinned as `resolve_image` specifies. `current` has
-  // the stack's services. Only the first call asks a registry about an image.
+  // the stack's services.
   Result<std::map<std::string, PinnedImage>> pin(const std::vector<client::ServiceInfo>& current);
-  // Returns the registry credentials for the nodes, if the user chose to send them.
-  std::string credentials_for(const std::string& image) const;
 
  private:
   void build_if_unavailable(const std::string& service, const std::string& image);
@@ -31,6 +29,8 @@ class ServiceImages {
   // `current` is null for a new service.
   Result<PinnedImage> pin_service(const std::string& service, const client::ServiceInfo* current);
   Result<TaskSpec> look_up(const std::string& image);
+  // Returns the registry credentials for the nodes, if the user chose to send them.
+  std::string credentials_for(const std::string& image) const;
 
   const Context& ctx_;
   const Project& project_;

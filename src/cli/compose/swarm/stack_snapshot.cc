@@ -4,6 +4,7 @@
 
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/swarm/removal.h"
+#include "cli/compose/swarm/service_images.h"
 #include "client/networks.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
@@ -50,8 +51,9 @@ static Result<StackObjects> read_stack_files(const client::SecretApi& api, const
   return to_stack_objects(listed);
 }
 
-static Result<StackSnapshot> read_stack_snapshot(const client::Client& client, const Project& project,
-                                                 const DeployOptions& options, ServiceImages& images) {
+static Result<StackSnapshot> read_stack_snapshot(const Context& ctx, const Project& project,
+                                                 const DeployOptions& options) {
+  const client::Client& client = ctx.client;
   TRY(const auto services, client.services().list(stack_filter(project.name)));
   StackSnapshot snapshot{.services = to_stack_objects(services)};
   if (std::ranges::any_of(project.section("services").entries, has_device_fields, &YamlEntry::value)) {
@@ -62,15 +64,14 @@ static Result<StackSnapshot> read_stack_snapshot(const client::Client& client, c
       read_stack_files(client.secrets(), project.section("secrets"), options.read, snapshot));
   TRY(snapshot.configs,
       read_stack_files(client.configs(), project.section("configs"), options.read, snapshot));
+  ServiceImages images(ctx, project, options);
   TRY(snapshot.images, images.pin(services));
-  for (auto& [service, image] : snapshot.images)
-    image.registry_auth = images.credentials_for(image.reference);
   return snapshot;
 }
 
 Result<ProjectSteps> read_stack_steps(const Context& ctx, const Project& project,
-                                      const DeployOptions& options, ServiceImages& images) {
-  TRY(const StackSnapshot snapshot, read_stack_snapshot(ctx.client, project, options, images));
+                                      const DeployOptions& options) {
+  TRY(const StackSnapshot snapshot, read_stack_snapshot(ctx, project, options));
   TRY(ProjectSteps made, make_stack_steps(project, options.steps, snapshot));
   for (const std::string& warning : made.warnings) options.warn(warning);
   if (made.uses_devices) TRYV(client::check_service_devices_supported(ctx.client));

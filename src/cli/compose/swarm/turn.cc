@@ -7,6 +7,9 @@
 
 namespace panal::compose {
 
+// Well below the time for which the leader keeps a turn.
+static constexpr Duration kCertainTurn = 10s;
+
 Result<> check_is_not_cancelled(const DeployOptions& options) {
   return options.is_cancelled() ? fail(Code::kCancelled, "interrupted; nothing was changed") : Result<>{};
 }
@@ -19,8 +22,17 @@ Result<> Turn::join() {
 }
 
 Result<> Turn::wait() {
-  if (!place_ || !api_.find_place(place_->id)) TRYV(join());
+  TRYV(join());
   return place_ ? wait_in_queue() : wait_until_idle();
+}
+
+Result<bool> Turn::renew() {
+  if (!place_ || std::chrono::steady_clock::now() - started_ < kCertainTurn) return true;
+  const auto place = read_despite_outage([this] { return api_.find_place(place_->id); }, options_);
+  if (place) return true;
+  if (place.error().code != Code::kNotFound) return fail(place.error());
+  TRYV(join());
+  return place_ && place_->ahead == 0 && place_->predecessor == predecessor_;
 }
 
 void Turn::withdraw() {
@@ -47,6 +59,7 @@ Result<> Turn::wait_in_queue() {
     place_ = *place;
   }
   predecessor_ = place_->predecessor;
+  started_ = std::chrono::steady_clock::now();
   return {};
 }
 

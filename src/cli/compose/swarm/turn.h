@@ -16,8 +16,11 @@ class Turn {
 
   // Takes a place if the swarm has a queue. Otherwise, it fails if the options have a timeout.
   Result<> join();
-  // Joins unless it still has a place, and waits until no other deployment comes first.
+  // Joins, and waits until no other deployment comes first.
   Result<> wait();
+  // A turn expires during slow work, such as a registry's lookup. This takes it again, and returns false if
+  // another deployment has come in between.
+  Result<bool> renew();
   void withdraw();
   void mark_used() { place_.reset(); }
 
@@ -37,6 +40,7 @@ class Turn {
   const DeployOptions& options_;
   std::optional<client::QueuePlace> place_;
   std::optional<std::string> predecessor_;
+  MonoTime started_;  // of the turn
 };
 
 // Fails with kCancelled if the user has given up before anything was sent.
