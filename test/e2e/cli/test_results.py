@@ -168,7 +168,7 @@ class ClientInSwarmTest(SwarmCase):
                                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
                 self.addCleanup(process.kill)
                 stream = Stream(process, command)
-                stream.read_until("overall progress")
+                stream.read_until("shop_first: no suitable node" if command == deploy else "overall progress")
                 process.send_signal(number)
                 stream.read_until("Operation continuing in background")
                 self.assertEqual(stream.finish().code, code)
