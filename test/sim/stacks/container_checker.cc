@@ -18,7 +18,7 @@ static bool is_sound_migration(const Container& container) {
   return container.image.starts_with("batch") || container.image.starts_with("lengthy");
 }
 
-ContainerChecker::ContainerChecker(SimWorld& world) : world_(world) {
+ContainerChecker::ContainerChecker(SimWorld& world, const Store& store) : world_(world), store_(store) {
   for (const auto& node : world_.nodes)
     node->machine->on_container_event = std::bind_front(&ContainerChecker::on_event, this);
 }
@@ -28,9 +28,15 @@ ContainerChecker::~ContainerChecker() {
 }
 
 void ContainerChecker::begin_round() {
-  allowed_runs_.clear();
   ordered_files_.clear();
   started_.clear();
+  std::map<std::string, int> earlier_runs = std::exchange(allowed_runs_, {});
+  for (const auto& [id, task] : store_.tasks) {
+    const std::string& image = task.spec.container.image;
+    if (task.status.state >= TaskState::kRunning || earlier_runs[image] <= 0) continue;
+    allowed_runs_[image] = 1;
+    started_.emplace(task.service_name, image);  // Its dependencies were those of the earlier round.
+  }
   healthy_.clear();
   for (const Container* container : running_containers())
     if (container->healthy) healthy_.emplace(container->service_name, container->image);

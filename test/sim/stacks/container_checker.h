@@ -15,10 +15,10 @@ class ContainerChecker {
   // A restored file runs no migration, and nothing waits for one.
   enum class Direction { kForward, kRestored };
 
-  explicit ContainerChecker(SimWorld& world);
+  ContainerChecker(SimWorld& world, const Store& store);
   ~ContainerChecker();
 
-  // Ends the effect of the next two.
+  // Ends the effect of the next two, except for a migration whose task has not started yet.
   void begin_round();
   void allow_migration(const StackFile& file);
   // Of several files with the same image for a service, it has to follow one.
@@ -52,6 +52,7 @@ class ContainerChecker {
   std::vector<const Container*> running_containers() const;
 
   SimWorld& world_;
+  const Store& store_;
   std::map<std::string, MonoTime> finished_;  // the last time, by the image of a migration
   // The rest is of this round.
   std::map<std::string, int> allowed_runs_;  // by image

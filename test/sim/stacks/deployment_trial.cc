@@ -53,7 +53,7 @@ class DeploymentTrial {
         older_node_(draw_older_node(user, random_)),
         has_results_(!older_node_ || older_node_->role() == NodeRole::kWorker),
         releases_(random_.fork(1), has_results_ ? Releases::Managers::kCurrent : Releases::Managers::kMixed),
-        containers_(world_),
+        containers_(world_, user.store),
         results_(user, containers_, has_results_),
         disturbances_(user, containers_, results_, random_.fork(2),
                       std::bind_front(&DeploymentTrial::note, this)),
