@@ -135,7 +135,9 @@ static bool is_being_deployed(const Store& store, const Service& service) {
   if (history == store.stacks.end() || history->second.deployments.empty()) return false;
   const StackDeployment& last = history->second.deployments.back();
   // What a failed deployment has left in place awaits a rollback or a correction.
-  const bool awaits_decision = last.result == DeploymentResult::kFailed && !last.undo &&
+  const bool has_failed =
+      last.result == DeploymentResult::kFailed || last.result == DeploymentResult::kRestored;
+  const bool awaits_decision = has_failed && last.state != DeploymentState::kRolledBack &&
                                last.acknowledgment != Acknowledgment::kDismissed &&
                                history->second.is_latest_deployment(last);
   return last.is_active() || (last.is_awaited() && (last.is_open() || awaits_decision));
