@@ -200,7 +200,7 @@ Task<void> Worker::wait_for_removed_writers(TaskPtr local) {
     (void)co_await local->changed.wait(loop_, kReleasePollInterval, &stop_);
 }
 
-// A container whose task is no longer assigned counts too. It is being stopped, and the node cannot tell
+// A container whose task is no longer assigned counts too. It is being stopped, and the node does not know
 // whether its service still exists.
 bool Worker::has_removed_writer(const LocalTask& local) const {
   const std::vector<Mount> mounts = executor_.mounts(local.container_id);

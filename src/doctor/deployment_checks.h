@@ -1,4 +1,4 @@
-// Reports the deployments of stacks that have failed or are overdue, because nobody may be watching them.
+// Reports the deployments of stacks that have failed or are overdue, which may have no client.
 // This code does no I/O. docs/reference/problems.md has the same rules as a table.
 #pragma once
 #include "model/doctor_report.h"

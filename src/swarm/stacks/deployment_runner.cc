@@ -10,7 +10,7 @@
 namespace panal::stacks {
 
 static constexpr Duration kAwaitedInterval = 250ms;
-// What nobody waits for is checked less often.
+// A deployment without a waiting client is checked less often.
 static constexpr Duration kPeriodicInterval = 1s, kOldRevisionInterval = 1min;
 
 static bool is_urgent(const StackDeployment& deployment) {

@@ -55,9 +55,9 @@ DeploymentJudge::DeploymentJudge(const Store& store, const StackHistory& history
       deadline_(deployment.deadline) {
   // The deadline may be unset, may have passed without a leader, or may stem from a clock that was wrong.
   if (deployment.state == DeploymentState::kSending)
-    deadline_ = std::max(deployment.last_request, term_start) + kPatience;
-  else if (deadline_ <= term_start || deadline_ > now + kPatience)
-    deadline_ = now + kPatience;
+    deadline_ = std::max(deployment.last_request, term_start) + kProgressTimeout;
+  else if (deadline_ <= term_start || deadline_ > now + kProgressTimeout)
+    deadline_ = now + kProgressTimeout;
 
   for (const RecordedSpec& recorded : history.specs)
     if (recorded.last_revision == 0 && recorded.first_revision > deployment.base_revision)
@@ -146,7 +146,8 @@ Judgment DeploymentJudge::with_deadlines(Judgment judgment, const std::string& s
 }
 
 WallTime DeploymentJudge::next_deadline() const {
-  return has_seen_progress_ && deadline_ < now_ + kPatience - 1min ? now_ + kPatience : deadline_;
+  return has_seen_progress_ && deadline_ < now_ + kProgressTimeout - 1min ? now_ + kProgressTimeout
+                                                                          : deadline_;
 }
 
 Judgment DeploymentJudge::judge_member(const Service& service, std::optional<Goal> goal) {

@@ -7,7 +7,7 @@ namespace panal::stacks {
 
 // A deployment fails once nothing has made progress for this long, which outlasts the failover of a volume
 // and the restart of a daemon.
-constexpr Duration kPatience = std::chrono::minutes(7);
+constexpr Duration kProgressTimeout = std::chrono::minutes(7);
 // The limit for a task that gets no node, and for a service that was already down.
 constexpr Duration kShortPatience = std::chrono::seconds(30);
 // A new leader enforces neither limit until the nodes have had this long to report.

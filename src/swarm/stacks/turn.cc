@@ -72,7 +72,7 @@ class TurnTaker {
 
   // Each write gives the deployment new time. The first one records which services were already down.
   void add_bookkeeping(Command& command) {
-    const WallTime deadline = command.empty() ? judge_.next_deadline() : context_.now + kPatience;
+    const WallTime deadline = command.empty() ? judge_.next_deadline() : context_.now + kProgressTimeout;
     if (deadline == deployment_.deadline) return;
     if (command.empty()) command = move_to(deployment_.state);
     command.transition->deadline = deadline;

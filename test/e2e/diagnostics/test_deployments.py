@@ -1,4 +1,4 @@
-"""A failed deployment that nobody has watched is a problem, and raises one alert."""
+"""A failed deployment that no client has watched is a problem, and raises one alert."""
 
 import json
 

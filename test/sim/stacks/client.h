@@ -8,7 +8,7 @@ namespace panal::sim {
 
 enum class DeployMode { kAtomic, kWait, kDetach };
 
-// When the client ends, if it does not wait for the result. Only the first one tells the swarm.
+// When the client ends, if it does not wait for the result. Only the first one informs the swarm.
 enum class Departure { kNever, kWithdraws, kInQueue, kWhileSending, kAfterSending };
 
 struct DeployOptions {

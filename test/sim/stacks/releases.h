@@ -18,7 +18,7 @@ class Releases {
   StackFile first(const std::string& data_hostname);
   // At least one server gets a new image.
   StackFile next(StackFile file, Changes changes = Changes::kAny);
-  // Breaks one service of `file`, which follows `previous`. Only an awaited deployment can tell that a
+  // Breaks one service of `file`, which follows `previous`. Only an awaited deployment can detect that a
   // renamed server should not have exited.
   ShopRole break_service(StackFile& file, const StackFile& previous, bool is_awaited);
   // Gives the service a new image, whose behavior machine.h describes.

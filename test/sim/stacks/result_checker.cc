@@ -156,7 +156,7 @@ void ResultChecker::wait_for_alert(const std::string& failing_service, Duration 
     const std::vector<Problem>* problems = find_problems_listed_after(world_, start);
     return problems && std::ranges::any_of(*problems, is_alerted);
   };
-  expect(world_.run_until(has_alert, limit), "no alert: nobody knows of a failed or overdue deployment");
+  expect(world_.run_until(has_alert, limit), "no alert for a failed or overdue deployment without a client");
 }
 
 void ResultChecker::check_no_problem() {

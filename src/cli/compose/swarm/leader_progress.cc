@@ -127,8 +127,8 @@ class LeaderProgress {
   Result<> check_patience(const client::DeploymentInfo& deployment, MonoTime now) {
     if (std::exchange(pending_count_, deployment.pending.size()) > deployment.pending.size())
       last_progress_ = now;
-    const auto patience = std::chrono::seconds(options_.wait_timeout_seconds);
-    if (patience == 0s || now - std::max(last_step_, last_progress_) <= patience) return {};
+    const auto timeout = std::chrono::seconds(options_.wait_timeout_seconds);
+    if (timeout == 0s || now - std::max(last_step_, last_progress_) <= timeout) return {};
 
     std::string awaited;
     if (deployment.is_active() && deployment.applied_steps < write_count_) {
@@ -145,7 +145,7 @@ class LeaderProgress {
       return {};
     }
     return fail(Code::kTimeout,
-                fmt::format("application not healthy after {}s: {}", patience.count(), awaited));
+                fmt::format("application not healthy after {}s: {}", timeout.count(), awaited));
   }
 
   Result<bool> observe(const client::DeploymentInfo& deployment) {

@@ -16,7 +16,7 @@ struct Outcome {
   bool is_judged = false;  // Otherwise, the services are only written, and may not work.
 };
 
-// Reports a deployment that has ended, and tells the swarm that a failure has reached its user. `failures`
+// Reports a deployment that has ended, and informs the swarm that a failure has reached its user. `failures`
 // describes the failed tasks that the client has seen.
 Result<Outcome> report_outcome(const client::Client& client, const std::string& stack,
                                const client::DeploymentInfo& deployment,
