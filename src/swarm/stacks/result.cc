@@ -127,9 +127,9 @@ Judgment DeploymentJudge::with_deadlines(Judgment judgment, const std::string& s
   const bool was_down = !is_changed(service) && std::ranges::count(deployment_.already_down, service) > 0;
   WallTime deadline = deadline_;
   if (judgment.awaiting == Awaiting::kPlacement)
-    deadline = std::min(deadline, std::max(judgment.time, deployment_.started) + kShortPatience);
+    deadline = std::min(deadline, std::max(judgment.time, deployment_.started) + kShortTimeout);
   else if (judgment.awaiting == Awaiting::kRecovery && was_down)
-    deadline = std::min(deadline, settled_ + kShortPatience);
+    deadline = std::min(deadline, settled_ + kShortTimeout);
 
   if (has_timed_out()) {
     judgment.failure.message =

@@ -9,7 +9,7 @@ namespace panal::stacks {
 // and the restart of a daemon.
 constexpr Duration kProgressTimeout = std::chrono::minutes(7);
 // The limit for a task that gets no node, and for a service that was already down.
-constexpr Duration kShortPatience = std::chrono::seconds(30);
+constexpr Duration kShortTimeout = std::chrono::seconds(30);
 // A new leader enforces neither limit until the nodes have had this long to report.
 constexpr Duration kTermGrace = std::chrono::minutes(1);
 

@@ -124,7 +124,7 @@ class LeaderProgress {
   }
 
   // Compose's --wait-timeout limits the time until the next service is ready.
-  Result<> check_patience(const client::DeploymentInfo& deployment, MonoTime now) {
+  Result<> check_timeout(const client::DeploymentInfo& deployment, MonoTime now) {
     if (std::exchange(pending_count_, deployment.pending.size()) > deployment.pending.size())
       last_progress_ = now;
     const auto timeout = std::chrono::seconds(options_.wait_timeout_seconds);
@@ -162,7 +162,7 @@ class LeaderProgress {
     if (is_applied && is_atomic()) announce(kAtomicWaitNotice);
     if (deployment.state == DeploymentState::kFailed && !deployment.running_job.empty())
       TRYV(report_awaited_job(deployment, now));
-    TRYV(check_patience(deployment, now));
+    TRYV(check_timeout(deployment, now));
     if (deployment.state == DeploymentState::kApplied || now - last_step_ >= kProgressDelay)
       show_lines(deployment);
     return true;
