@@ -48,6 +48,20 @@ static void record_new_deployment(StackHistory& history, const Command& command)
   history.deployments.push_back(std::move(next));
 }
 
+// Earlier revisions may share the spec, so it keeps its dependencies on their services that the file lacks.
+static void replace_dependencies(const StackHistory& history, const DeploymentPlan& plan,
+                                 RecordedSpec& current, std::vector<StepDependency> declared) {
+  for (const StepDependency& earlier : std::exchange(current.dependencies, std::move(declared))) {
+    const auto is_named = [&earlier](const RecordedSpec& other) {
+      return other.spec.name == earlier.service;
+    };
+    if (std::ranges::count(current.dependencies, earlier.service, &StepDependency::service) == 0 &&
+        std::ranges::none_of(plan.steps, is_named, &DeploymentStep::service) &&
+        std::ranges::any_of(history.specs, is_named))
+      current.dependencies.push_back(earlier);
+  }
+}
+
 static void mark_steps_applied(StackHistory& history, DeploymentPlan& plan, uint64_t& applied, size_t count) {
   // All managers must record the same, and one before 0.18.0 records no dependencies.
   const bool records_dependencies = history.deployments.back().result != DeploymentResult::kNone;
@@ -55,7 +69,7 @@ static void mark_steps_applied(StackHistory& history, DeploymentPlan& plan, uint
     RecordedSpec written = std::exchange(plan.steps[applied].service, {});
     plan.steps[applied++].service.spec.name = written.spec.name;
     if (RecordedSpec* current = history.find_current(written.spec.name); current && records_dependencies)
-      current->dependencies = std::move(written.dependencies);
+      replace_dependencies(history, plan, *current, std::move(written.dependencies));
   }
 }
 

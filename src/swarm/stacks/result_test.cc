@@ -236,6 +236,23 @@ TEST_CASE("rollback: it follows the stored dependencies") {
   CHECK(cluster.history().latest() == latest + 1);
 }
 
+TEST_CASE("rollback: an unchanged service keeps its dependency on one that a later release has renamed") {
+  ResultCluster cluster;
+  const auto deploy = [&cluster](const std::string& image, const std::string& database) {
+    const auto needs_database = [&database](RecordedSpec& recorded) {
+      recorded.dependencies = {{.service = "shop_" + database}};
+    };
+    DeploymentPlan plan = cluster.plan_with({{"a", image}, {database, image}}, "a", needs_database);
+    std::swap(plan.steps[0], plan.steps[1]);
+    REQUIRE(cluster.run_atomic(plan) == DeploymentResult::kSucceeded);
+  };
+  deploy("image:4", "b");
+  const uint64_t first = cluster.history().latest();
+  deploy("image:4", "c");
+  const std::vector<StepDependency> recorded = cluster.history().specs_of(first).at("shop_a")->dependencies;
+  CHECK(std::ranges::count(recorded, "shop_b", &StepDependency::service) == 1);
+}
+
 TEST_CASE("rollback: it does not create a service that another request has removed meanwhile") {
   ResultCluster cluster;
   const auto needs_b = [](RecordedSpec& recorded) { recorded.dependencies = {{.service = "shop_b"}}; };
