@@ -212,6 +212,7 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   // The session of a removed node stays open for a few seconds.
   if (message.facts && in_term_ && store().node(node_id)) {
     const uint64_t version = deps_.facts.volumes_version();
+    keep_last_listeners(store(), deps_.facts.of(node_id), *message.facts);
     deps_.facts.record(node_id, std::move(*message.facts));
     deps_.served_ports.record(store(), deps_.facts, node_id);
     // A new task may be waiting for these volumes.

@@ -91,6 +91,7 @@ struct StackCluster : Cluster {
                                               : uptime >= kSettledUptime ? Uptime::kSettled
                                                                          : Uptime::kShort};
     }
+    keep_last_listeners(store, facts.of("node"), report);
     facts.record("node", std::move(report));
     served.record(store, facts, "node");
   }

@@ -79,6 +79,13 @@ void ServedPorts::record(const Store& store, const ReportedFacts& facts, const s
   }
 }
 
+void keep_last_listeners(const Store& store, const NodeFacts* last, NodeFacts& next) {
+  if (!last) return;
+  for (const auto& [id, listeners] : last->tasks)
+    if (const ClusterTask* task = store.task(id); task && should_run(*task) && is_running_healthy(*task))
+      next.tasks.try_emplace(id, listeners);
+}
+
 std::set<uint16_t> ServedPorts::before(const ClusterTask& task) const {
   const auto found = services_.find(task.service_id);
   if (found == services_.end() || found->second.spec_version != task.spec_version) return {};

@@ -30,6 +30,10 @@ class ServedPorts {
   std::map<std::string, Releases> services_;  // by ID
 };
 
+// A node reports that a container has lost its sockets before the store has the task's exit. Adds the last
+// listeners of such tasks to the node's next report, so that a closed port does not pass meanwhile.
+void keep_last_listeners(const Store& store, const NodeFacts* last, NodeFacts& next);
+
 struct LeaderFacts {
   const ReportedFacts& reported;
   const ServedPorts& served;
