@@ -25,7 +25,7 @@ class Executor {
   struct Exit {
     int code = 0;
     std::string error;                         // Replaces the default message for a non-zero exit code.
-    FailureCause cause = FailureCause::kNone;  // Set together with `error`.
+    FailureCause cause = FailureCause::kNone;  // Only kStopped comes without `error`.
   };
   enum class Stage { kNotStarted, kRunning, kExited };
   // kPending means that the attachment has been requested, but that no running container is connected through

@@ -295,7 +295,8 @@ static Executor::Exit exit_of(const Container& container) {
     return {code, "task: the container was restarted manually", FailureCause::kRestarted};
   if (container.state.oom_killed && code != 0)
     return {code, "task: " + describe_exit_code(code) + ": out of memory", FailureCause::kOutOfMemory};
-  return {code, ""};
+  const bool was_stopped = container.desired_state == DesiredState::kStopped || container.state.interrupted;
+  return {code, "", was_stopped ? FailureCause::kStopped : FailureCause::kNone};
 }
 
 // Returns the exit of a container that was stopped because it was unhealthy. Docker's text comes last,

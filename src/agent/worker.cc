@@ -295,7 +295,7 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   else if (exit->code != 0)
     set_failed(local, FailureCause::kNone, "task: non-zero exit (" + std::to_string(exit->code) + ")");
   else
-    set_status(local, TaskState::kComplete, "finished");
+    set_complete(local, exit->cause);
 }
 
 // Runs beside wait_for_exit(), and stops the container once the leader no longer wants the task to run.
@@ -346,6 +346,11 @@ void Worker::set_status(LocalTask& local, TaskState state, std::string message, 
                                        {"container", status.container_id},
                                        {"error", status.error}});
   on_status_(local.task.meta.id, status);
+}
+
+void Worker::set_complete(LocalTask& local, FailureCause cause) {
+  local.status.failure_cause = cause;
+  set_status(local, TaskState::kComplete, "finished");
 }
 
 void Worker::set_failed(LocalTask& local, FailureCause cause, std::string error) {

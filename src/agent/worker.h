@@ -70,6 +70,7 @@ class Worker {
   Executor::Stage stage_of(const LocalTask& local) const;
   void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {},
                   WaitReason wait_reason = WaitReason::kNone);
+  void set_complete(LocalTask& local, FailureCause cause);
   void set_failed(LocalTask& local, FailureCause cause, std::string error);
 
   void assign_attachments(const std::vector<ClusterTask>& tasks);

@@ -14,10 +14,11 @@ enum class FailureCause {
   kUnhealthy,
   kRestarted,  // A person has restarted the container.
   kOther,      // The node has lost the container, or the cause is of a later release.
+  kStopped,    // The task is complete, but only because a person or a shutdown has stopped its container.
 };
 
-inline constexpr std::array<std::string_view, 6> kFailureCauseNames = {
-    "none", "start-failed", "out-of-memory", "unhealthy", "restarted", "other"};
+inline constexpr std::array<std::string_view, 7> kFailureCauseNames = {
+    "none", "start-failed", "out-of-memory", "unhealthy", "restarted", "other", "stopped"};
 inline std::string_view name_of(FailureCause cause) { return kFailureCauseNames[static_cast<size_t>(cause)]; }
 inline bool from_name(std::string_view name, FailureCause& cause) {
   if (!find_enum(kFailureCauseNames, name, cause)) cause = FailureCause::kOther;
