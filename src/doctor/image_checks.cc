@@ -59,13 +59,21 @@ static ProblemCauses find_shortage_causes(const Store& store, const ImageShortag
   return causes;
 }
 
+static bool was_rolled_back_from(const Store& store, const ImageShortage& shortage) {
+  return std::ranges::any_of(store.indexes.services_by_name(shortage.service), [&](const std::string& id) {
+    return std::ranges::count(store.service(id)->rejected_images, shortage.image) > 0;
+  });
+}
+
 void check_images(const Store& store, const std::vector<ImageShortage>& shortages, DoctorReport& report) {
   std::set<std::string> reported;  // Several services may share an image.
   for (const ImageShortage& shortage : shortages) {
     const bool is_missing = shortage.kind == ImageShortage::Kind::kMissing;
     if (is_missing && shortage.is_previous) {
-      report.notes.push_back(fmt::format("The service {} cannot roll back, because no available node has {}.",
-                                         shortage.service, shortage.image));
+      if (!was_rolled_back_from(store, shortage))
+        report.notes.push_back(
+            fmt::format("The service {} cannot roll back, because no available node has {}.",
+                        shortage.service, shortage.image));
       continue;
     }
     Problem problem = is_missing ? missing_image(shortage) : single_image_copy(shortage);

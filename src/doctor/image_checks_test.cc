@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "swarm/testing/fake_cluster_test.h"
+
 namespace panal {
 
 TEST_CASE(
@@ -17,6 +19,18 @@ TEST_CASE(
   CHECK(report.problems[0].object == "image/app:2");
   CHECK(report.problems[1].kind == ProblemKind::kImageSingleCopy);
   CHECK(report.notes.size() == 1);
+}
+
+TEST_CASE("doctor: the image that a rollback has left is no note") {
+  test::Cluster cluster(1);
+  Service service{.meta = {.id = "web"}, .spec = cluster.make_spec("web", 1)};
+  service.rejected_images = {"app:typo"};
+  Command command;
+  command.put(Kind::kService, std::move(service));
+  cluster.apply(std::move(command));
+  DoctorReport report;
+  check_images(cluster.store, {{.service = "web", .image = "app:typo", .is_previous = true}}, report);
+  CHECK(report.notes.empty());
 }
 
 }  // namespace panal
