@@ -134,8 +134,8 @@ void advance_deployment(StackHistory& history, const Command& command) {
   set_deployment_state(deployment, transition.state, command.time);
 
   if (transition.state == kWatching || transition.state == kSucceeded || transition.state == kApplied) return;
-  // What others write once the undo's plan is made stays.
-  if (!deployment.undo || transition.undo)
+  // What others write once the undo's plan is made stays, but a manager before 0.18.0 knows no such plan.
+  if (!deployment.undo || transition.undo || deployment.result == DeploymentResult::kNone)
     for (Revision& revision : history.revisions)
       revision.is_undone |=
           revision.number > deployment.base_revision && revision.cause != RevisionCause::kRollback;

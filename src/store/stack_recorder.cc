@@ -40,11 +40,11 @@ StackHistory stack_history(const Store& store, const std::string& stack) {
 
 namespace {
 
-// A scale or a rollback repeats a release, so its tasks must show the same again.
+// A scale, a new secret or a rollback repeats a release, so its tasks must show the same again.
 std::optional<ReleaseEvidence> find_evidence_of_release(const StackHistory& history,
                                                         const ServiceSpec& spec) {
   for (const RecordedSpec& earlier : std::views::reverse(history.specs))
-    if (earlier.evidence && earlier.spec.name == spec.name && is_same_release(earlier.spec, spec))
+    if (earlier.evidence && earlier.spec.name == spec.name && is_only_adjusted(earlier.spec, spec))
       return earlier.evidence;
   return std::nullopt;
 }

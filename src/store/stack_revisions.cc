@@ -81,7 +81,7 @@ static bool is_whole_revision(const StackHistory& history, uint64_t number) {
                              [number](const RecordedSpec& recorded) { return recorded.is_in(number); });
 }
 
-static bool is_only_adjusted(ServiceSpec a, ServiceSpec b) {
+bool is_only_adjusted(ServiceSpec a, ServiceSpec b) {
   for (ContainerSpec* container : {&a.task.container, &b.task.container})
     for (auto* references : {&container->secrets, &container->configs})
       for (NamedReference& reference : *references) reference.id.clear();

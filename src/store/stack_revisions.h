@@ -8,6 +8,8 @@ namespace panal {
 bool is_same_in_history(ServiceSpec a, ServiceSpec b);
 // Like is_same_in_history(), but ignores the number of replicas.
 bool is_same_release(ServiceSpec a, const ServiceSpec& b);
+// Like is_same_release(), but also ignores the versions of secrets and configs.
+bool is_only_adjusted(ServiceSpec a, ServiceSpec b);
 
 // Returns the ID that the secret or config with the ID `id` in revision `later` had in revision `earlier`.
 std::string find_earlier_version(const StackHistory& history, std::string id, uint64_t earlier,

@@ -73,6 +73,7 @@ static bool is_used(const Store& store, Kind kind, const std::string& id) {
 static void roll_out_version(Service& service, ServiceSpec spec, WallTime time) {
   const Service before = service;
   change_spec(service, std::move(spec), SpecChange::kUpdate, time);
+  if (is_run_withheld(before)) return withhold_run(service);
   if (!before.update || before.update->state != UpdateState::kUpdating || !before.previous) return;
   service.previous = before.previous;
   service.previous_auth = before.previous_auth;

@@ -75,7 +75,7 @@ class ServiceTrial {
   Evidence find_evidence(const SlotState& slot) const {
     const ClusterTask& task = slot.running ? *slot.running : *slot.newest;
     if (slot.fault || !is_current_task(service_, task)) return Evidence::kNone;
-    if (task.status.state == TaskState::kComplete && may_finish(service_.spec)) return Evidence::kFinished;
+    if (has_task_finished(task) && may_finish(service_.spec)) return Evidence::kFinished;
     if (slot.is_resting) return Evidence::kServing;  // It runs periodically, by means of its restart delay.
     if (!slot.running || !is_running_healthy(task)) return Evidence::kNone;
     return has_elapsed(now_, task.started_at, monitor_) ? Evidence::kServing : Evidence::kStarted;
@@ -157,10 +157,11 @@ class ServiceTrial {
       }
       if (is_current_task(service_, task) && has_self_terminated(task) &&
           !next_restart(service_.spec.task.restart, task))
-        return failed_to_run(has_task_failed(&task)
-                                 ? "a task has failed and will not be restarted: " + task.status.error
-                                 : "a task has exited with code 0 and will not be restarted",
-                             task.meta.id);
+        return failed_to_run(
+            has_task_failed(&task)    ? "a task has failed and will not be restarted: " + task.status.error
+            : has_task_finished(task) ? "a task has exited with code 0 and will not be restarted"
+                                      : "a task's container was stopped and will not be restarted",
+            task.meta.id);
     }
     if (early_exits_ < kMaxEarlyFailures || has_evidence()) return std::nullopt;
     const ClusterTask* last = find_last_exit(store_, service_, WallTime{});

@@ -27,6 +27,7 @@ struct DeploymentJudge::Member {
   std::string name;
   Role role = Role::kChanged;
   Judgment judgment = {};
+  const Service* service = nullptr;
 };
 
 static Judgment make_failure(const std::string& service, std::string message) {
@@ -174,6 +175,26 @@ Judgment DeploymentJudge::judge_dependency(const StepDependency& dependency) {
   return judge_member(*service, dependency.must_complete ? Goal::kFinish : Goal::kStart);
 }
 
+// New content of a secret or config also updates the services that the file does not have. Returns by ID
+// whether each user still has that content, which it loses if the swarm rolls it back.
+static std::map<std::string, bool> find_content_users(const Store& store, const StackHistory& history,
+                                                      const StackDeployment& deployment) {
+  std::map<std::string, bool> users;
+  const auto add_users = [&](const std::string& version, bool is_new) {
+    for (const Index* index : {&store.indexes.services_by_secret, &store.indexes.services_by_config})
+      for (const std::string& id : (*index)(version)) users[id] = is_new;
+  };
+  std::set<std::string> names;
+  for (const ReplacedVersion& replaced : history.replaced_versions)
+    if (replaced.last_revision >= deployment.base_revision) {
+      names.insert(replaced.name);
+      add_users(replaced.successor_id, true);
+    }
+  for (const ReplacedVersion& replaced : history.replaced_versions)
+    if (names.contains(replaced.name)) add_users(replaced.id, false);
+  return users;
+}
+
 std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
   using enum Member::Role;
   std::vector<Member> members;
@@ -194,21 +215,18 @@ std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
                     : was_down               ? kAlreadyDown
                                              : kUnchanged;
       member.judgment = judge_member(*service);
+      member.service = service;
     }
   }
   if (plan_.restored_revision || !deployment_.pending_steps().empty()) return members;
 
-  // New content of a secret or config also updates the services that the file does not have.
-  for (const ReplacedVersion& replaced : history_.replaced_versions) {
-    if (replaced.last_revision < deployment_.base_revision) continue;
-    for (const Index* users : {&store_.indexes.services_by_secret, &store_.indexes.services_by_config})
-      for (const std::string& id : (*users)(replaced.successor_id)) {
-        const Service& service = *store_.service(id);
-        if (!is_job(service.spec.mode) && std::ranges::count(plan_.pruned, id) == 0 &&
-            !std::ranges::binary_search(names, service.spec.name))
-          members.push_back(
-              {service.spec.name, is_rolled_back(service) ? kRolledBack : kChanged, judge_member(service)});
-      }
+  for (const auto& [id, has_new_content] : find_content_users(store_, history_, deployment_)) {
+    const Service& service = *store_.service(id);
+    if (!is_job(service.spec.mode) && std::ranges::count(plan_.pruned, id) == 0 &&
+        !std::ranges::binary_search(names, service.spec.name) &&
+        (has_new_content || is_rolling_back(service)))
+      members.push_back(
+          {service.spec.name, has_new_content ? kChanged : kRolledBack, judge_member(service), &service});
   }
   return members;
 }
@@ -234,8 +252,7 @@ Decision DeploymentJudge::decide_forward(const std::vector<Member>& members) con
   };
   const Member* rolled_back = find({kRolledBack}, nullptr);
   const auto describe_rollback = [&] {
-    const Service& service = *find_stack_service(store_, history_.meta.id, rolled_back->name);
-    return describe_rolled_back(store_, service, deployment_.started);
+    return describe_rolled_back(store_, *rolled_back->service, deployment_.started);
   };
   const bool is_atomic = deployment_.is_atomic();
 
@@ -297,10 +314,15 @@ Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
       decision.warnings.push_back("service " + member.name + ": " +
                                   describe_port_fault(*ports.fault, "task"));
     if (!service || !member.judgment.has_finished || !may_finish(service->spec) ||
-        must_complete_.contains(member.name) || settled.contains(member.name))
+        must_complete_.contains(member.name))
       continue;
+    const bool is_new = !settled.contains(member.name);
+    const bool was_expected = is_changed(member.name)
+                                  ? choose_goal(store_, *service, must_complete_) == Goal::kFinish
+                                  : is_one_time_command(history_, *history_.find_current(member.name));
+    if (!is_new && was_expected) continue;
     const std::string server =
-        deployment_.is_awaited() ? find_pruned_server(store_, history_, deployment_) : "";
+        is_new && deployment_.is_awaited() ? find_pruned_server(store_, history_, deployment_) : "";
     if (!server.empty())
       return {DeploymentResult::kFailed,
               {fmt::format("service {}: its tasks have exited with code 0, but it may replace {}: if it is a "

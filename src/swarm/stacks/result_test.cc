@@ -1,5 +1,6 @@
 #include "swarm/stacks/result.h"
 
+#include "swarm/orchestrator/spec_change.h"
 #include "swarm/stacks/queue.h"
 #include "swarm/stacks/stack_cluster_test.h"
 
@@ -34,6 +35,20 @@ struct ResultCluster : DeployingCluster {
     run(plan);
     return deployment().result;
   }
+  void rotate_secret(const std::string& content) {
+    apply(*stacks::deploy_secret(context(), "shop", Kind::kSecret,
+                                 {"shop_pw", base64_encode(content), {{kStackLabel, "shop"}}}));
+    watch(30s);
+  }
+  // With code 0.
+  void exit_task(const std::string& name, FailureCause cause) {
+    ClusterTask task = running(id_of(name)).at(0);
+    apply_task_status(task, {.state = TaskState::kComplete, .exit_code = 0, .failure_cause = cause}, now);
+    Command command;
+    command.put(Kind::kTask, std::move(task));
+    apply(std::move(command));
+    watch(30s);
+  }
   int64_t count_starts(const std::string& image) const { return std::ranges::count(started, image); }
 
   std::vector<std::string> started;  // the image of each task
@@ -42,6 +57,9 @@ struct ResultCluster : DeployingCluster {
 void publish_port(RecordedSpec& recorded) { recorded.spec.ports = {{.target = 80, .published = 8080}}; }
 void allow_finish(RecordedSpec& recorded) {
   recorded.spec.task.restart.condition = RestartCondition::kOnFailure;
+}
+void mount_secret(RecordedSpec& recorded) {
+  recorded.spec.task.container.secrets = {{"pw", "0", "0", "", "shop_pw"}};
 }
 void mount_data(RecordedSpec& recorded) {
   Mount& mount = recorded.spec.task.container.mounts.emplace_back();
@@ -67,6 +85,97 @@ TEST_CASE("deployment result: a port that the last release served is required, a
   CHECK(cluster.deployment().result == DeploymentResult::kRestored);
   CHECK(cluster.deployment().failure.message.contains("nothing listens on port 80"));
   CHECK(cluster.images()["web"] == "web:1");
+}
+
+TEST_CASE("deployment result: a port stays closed while the exit of its task is on the way") {
+  ResultCluster cluster;
+  cluster.run(cluster.plan_with({{"web", "web:1"}}, "web", publish_port));
+  cluster.start(cluster.plan_with({{"web", "silent"}}, "web", publish_port));
+  cluster.watch(15s);
+  cluster.listeners.erase("silent");
+  cluster.watch(2s);
+  CHECK(cluster.deployment().result == DeploymentResult::kOpen);
+}
+
+TEST_CASE("rollback: it awaits the ports of its target, also after a secret has changed") {
+  ResultCluster cluster;
+  const auto serves_with_secret = [](RecordedSpec& recorded) {
+    publish_port(recorded);
+    mount_secret(recorded);
+  };
+  for (const char* image : {"web:1", "web:2"})
+    cluster.run(cluster.plan_with({{"web", image}}, "web", serves_with_secret), DeploymentMode::kAtomic,
+                "one");
+  cluster.rotate_secret("two");
+  cluster.listeners["web:1"] = {};
+  CHECK(cluster.roll_back() == DeploymentResult::kFailed);
+}
+
+TEST_CASE("deployment result: a service outside the file that rejects a new secret fails the deployment") {
+  ResultCluster cluster;
+  cluster.run(cluster.plan_with({{"a", "image:1"}}, "a", mount_secret), DeploymentMode::kAtomic, "one");
+  ServiceSpec outside = cluster.spec("a");
+  outside.name = "outside";
+  outside.labels.clear();
+  cluster.write(outside, "");
+  cluster.watch(30s);
+  for (const char* password : {"two", "three"}) {
+    DeploymentPlan plan = cluster.plan_with({{"a", "image:1"}}, "a", mount_secret);
+    plan.is_awaited = true;
+    cluster.start(plan, DeploymentMode::kPlain, password);
+    Service service = **control::find_service(cluster.store, "outside");
+    roll_back_service(service, "its tasks have failed", cluster.now);
+    Command rollback;
+    rollback.put(Kind::kService, std::move(service));
+    cluster.apply(std::move(rollback));
+    cluster.finish();
+    CHECK(cluster.deployment().result == DeploymentResult::kRestored);
+    CHECK(cluster.deployment().failure.service == "outside");
+  }
+}
+
+TEST_CASE("deployment result: a stop does not make a server a one-time command") {
+  ResultCluster cluster;
+  cluster.run(cluster.plan_with({{"c", "image:1"}}, "c", allow_finish));
+  cluster.watch(20min);
+  cluster.exit_task("c", FailureCause::kStopped);
+  CHECK(cluster.run_awaited(cluster.plan_with({{"c", "image:2"}}, "c", allow_finish)) ==
+        DeploymentResult::kSucceeded);
+  CHECK(cluster.roll_back() == DeploymentResult::kSucceeded);
+  CHECK(cluster.count_starts("image:1") == 2);
+}
+
+TEST_CASE("deployment result: a command that a deployment has interrupted is one-time once it has finished") {
+  ResultCluster cluster;
+  cluster.run(cluster.plan_with({{"c", "image:1"}}, "c", allow_finish));
+  const DeploymentPlan next = cluster.plan_with({{"c", "once:2"}}, "c", allow_finish);
+  REQUIRE(cluster.run_atomic(next) == DeploymentResult::kRestored);
+  cluster.exit_task("c", FailureCause::kNone);
+  CHECK(cluster.run_atomic(next) == DeploymentResult::kSucceeded);
+  CHECK(cluster.count_starts("image:1") == 2);
+}
+
+TEST_CASE("deployment result: an exit that no earlier release explains gives a warning") {
+  ResultCluster cluster;
+  cluster.run_awaited(cluster.plan_with({{"c", "bad"}}, "c", allow_finish));
+  cluster.run_awaited(cluster.plan_with({{"c", "once:2"}}, "c", allow_finish));
+  CHECK(cluster.deployment().warnings.size() == 1);
+  cluster.run_awaited(cluster.plan_with({{"c", "once:3"}}, "c", allow_finish));
+  CHECK(cluster.deployment().warnings.empty());
+}
+
+TEST_CASE("rollback: a new secret does not run the one-time command that it has withheld") {
+  ResultCluster cluster;
+  const auto runs_once_with_secret = [](RecordedSpec& recorded) {
+    allow_finish(recorded);
+    mount_secret(recorded);
+  };
+  for (const char* image : {"once:1", "once:2"})
+    cluster.run(cluster.plan_with({{"c", image}}, "c", runs_once_with_secret), DeploymentMode::kAtomic,
+                "one");
+  REQUIRE(cluster.roll_back() == DeploymentResult::kSucceeded);
+  cluster.rotate_secret("two");
+  CHECK(cluster.count_starts("once:1") == 1);
 }
 
 TEST_CASE("deployment result: a service that may finish must do what its last release did") {
@@ -268,15 +377,10 @@ TEST_CASE("rollback: it does not create a service that another request has remov
 
 TEST_CASE("rollback: its default target is the previous release, and a rotated secret stays") {
   ResultCluster cluster;
-  const auto mounts_secret = [](RecordedSpec& recorded) {
-    recorded.spec.task.container.secrets = {{"pw", "0", "0", "", "shop_pw"}};
-  };
   for (const char* image : {"image:2", "image:3"})
-    cluster.run(cluster.plan_with({{"a", image}}, "a", mounts_secret), DeploymentMode::kAtomic, "one");
+    cluster.run(cluster.plan_with({{"a", image}}, "a", mount_secret), DeploymentMode::kAtomic, "one");
   cluster.scale("b", 3);
-  cluster.apply(*stacks::deploy_secret(cluster.context(), "shop", Kind::kSecret,
-                                       {"shop_pw", base64_encode("two"), {{kStackLabel, "shop"}}}));
-  cluster.watch(30s);
+  cluster.rotate_secret("two");
   CHECK(cluster.roll_back() == DeploymentResult::kSucceeded);
   CHECK(cluster.images()["a"] == "image:2");
   CHECK(cluster.store.secrets.at(cluster.spec("a").task.container.secrets.at(0).id).data == "two");

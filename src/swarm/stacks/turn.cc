@@ -181,7 +181,8 @@ class TurnTaker {
     const bool may_end = is_job(spec.mode) || may_finish(spec);
     if (current && may_end && has_run_in_progress(store_, *current)) {
       if (deployment_.is_awaited()) {
-        TRYV(wait(spec.name, Awaiting::kJob, "its previous run has not finished"));
+        TRYV(wait(spec.name, Awaiting::kJob,
+                  "its previous run has not finished; a deployment that does not wait would end it"));
         return false;
       }
       if (is_job(spec.mode))

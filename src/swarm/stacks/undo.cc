@@ -119,7 +119,8 @@ class DeploymentUndo {
                             std::to_string(recorded.first_revision));
     for (const auto& [name, edit] : deployment_.edits) {
       if (!edit.service) {
-        target.specs.erase(name);
+        if (target.specs.erase(name) > 0)
+          warnings_.push_back("the rollback keeps another request's removal of service " + name);
         continue;
       }
       RecordedSpec merged = *edit.service;

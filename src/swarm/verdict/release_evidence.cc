@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "model/cluster_state.h"
+#include "store/stack_revisions.h"
 
 namespace panal {
 
@@ -12,14 +13,25 @@ static const StackHistory* find_history_of(const Store& store, const Service& se
   return found == store.stacks.end() ? nullptr : &found->second;
 }
 
-// Skips the specs that have shown nothing or have failed, and stops where the service was removed.
+// A spec that has failed may have been a command that took long to fail, unless it has listened.
+static bool has_binding_evidence(const RecordedSpec& recorded) {
+  return recorded.evidence && (!recorded.has_failed || !recorded.evidence->ports.empty());
+}
+
+// A run that was replaced before it could finish must not keep a later run of the same command from it.
+static bool is_interrupted_run_of(const RecordedSpec& earlier, const RecordedSpec& current) {
+  return current.evidence && current.evidence->verified_version != 0 && !earlier.evidence->has_finished &&
+         is_only_adjusted(earlier.spec, current.spec);
+}
+
+// Stops where the service was removed.
 static const ReleaseEvidence* find_earlier_evidence(const StackHistory& history,
                                                     const RecordedSpec& current) {
   uint64_t next_revision = current.first_revision;
   for (const RecordedSpec& earlier : std::views::reverse(history.specs)) {
     if (earlier.first_revision >= next_revision || earlier.spec.name != current.spec.name) continue;
     if (earlier.last_revision + 1 < next_revision && history.find(earlier.last_revision + 1)) break;
-    if (earlier.evidence && !earlier.has_failed) return &*earlier.evidence;
+    if (has_binding_evidence(earlier) && !is_interrupted_run_of(earlier, current)) return &*earlier.evidence;
     next_revision = earlier.first_revision;
   }
   return nullptr;
@@ -70,10 +82,10 @@ std::set<uint16_t> find_required_ports(const Store& store, const Service& servic
 
 bool is_one_time_command(const StackHistory& history, const RecordedSpec& recorded) {
   if (!may_finish(recorded.spec)) return false;
-  if (recorded.evidence && !recorded.has_failed) return recorded.evidence->has_finished;
+  if (has_binding_evidence(recorded)) return recorded.evidence->has_finished;
   // A release before 0.18.0 has recorded no evidence, and a command that has failed has shown none.
   for (const RecordedSpec& other : std::views::reverse(history.specs)) {
-    if (other.spec.name == recorded.spec.name && other.evidence && !other.has_failed)
+    if (other.spec.name == recorded.spec.name && has_binding_evidence(other))
       return other.evidence->has_finished;
     for (const StepDependency& dependency : other.dependencies)
       if (dependency.must_complete && dependency.service == recorded.spec.name) return true;

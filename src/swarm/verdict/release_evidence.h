@@ -10,6 +10,11 @@ inline bool may_finish(const ServiceSpec& spec) {
   return !is_job(spec.mode) && spec.task.restart.condition != RestartCondition::kAny;
 }
 
+// Whether the process has exited with code 0 by itself, rather than in response to a stop.
+inline bool has_task_finished(const ClusterTask& task) {
+  return task.status.state == TaskState::kComplete && task.status.failure_cause == FailureCause::kNone;
+}
+
 // Returns the evidence of the service's last release, or null if the service is new or in no stack.
 const ReleaseEvidence* find_last_evidence(const Store& store, const Service& service);
 // Returns the ports on which the last release listened, and the targets of the published ports that the

@@ -119,6 +119,18 @@ class StackResultTest(StackCase):
         self.assertEqual(snapshot_counts(), {7})
         self.assertIn("Removing service shop_web", self.deploy(file(1, worker=worker), "--wait", "--prune").check().out)
 
+    def test_a_stopped_worker_is_no_one_time_command(self):
+        def release(number):
+            return stack_file(worker=with_restart_condition(service(f'sh -c "trap exit TERM; while sleep 0.{number}; do :; done"'), "on-failure"))
+
+        self.deploy(release(1), "--atomic").check()
+        task = self.task_ids("shop_worker").pop()
+        node, container = self.cluster.containers("shop_worker")[0]
+        self.cluster.docker("stop", container, node=node).check()
+        until(lambda: self.cluster.host(1).api("GET", "/tasks/" + task).json["Status"]["State"] == "complete", "the task is complete", PATIENCE)
+        self.assertFails(self.deploy(release(1), "--wait"), "container was stopped")
+        self.deploy(release(2), "--atomic").check()
+
     def test_the_leader_judges_the_services_that_it_has_not_written(self):
         self.write("large", "x" * 1_000_000)
         names = [f"c{number}" for number in range(26)]
