@@ -23,7 +23,9 @@ TEST_CASE(
 
 TEST_CASE("doctor: the image that a rollback has left is no note") {
   test::Cluster cluster(1);
-  Service service{.meta = {.id = "web"}, .spec = cluster.make_spec("web", 1)};
+  Service service;
+  service.meta.id = "web";
+  service.spec = cluster.make_spec("web", 1);
   service.rejected_images = {"app:typo"};
   Command command;
   command.put(Kind::kService, std::move(service));

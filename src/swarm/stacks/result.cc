@@ -222,9 +222,9 @@ std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
 
   for (const auto& [id, has_new_content] : find_content_users(store_, history_, deployment_)) {
     const Service& service = *store_.service(id);
+    const bool has_lost_it = is_rolling_back(service) && service.update->started >= deployment_.started;
     if (!is_job(service.spec.mode) && std::ranges::count(plan_.pruned, id) == 0 &&
-        !std::ranges::binary_search(names, service.spec.name) &&
-        (has_new_content || is_rolling_back(service)))
+        !std::ranges::binary_search(names, service.spec.name) && (has_new_content || has_lost_it))
       members.push_back(
           {service.spec.name, has_new_content ? kChanged : kRolledBack, judge_member(service), &service});
   }
