@@ -114,9 +114,10 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
   const std::string& stack = history.meta.id;
   Problem problem{
       .kind = ProblemKind::kDeploymentFailed,
-      .message = fmt::format("{} has failed{}: {}.", name_deployment(stack, *failed),
-                             failed->result == DeploymentResult::kRestored ? " and was rolled back" : "",
-                             failed->failure.message),
+      .message = fmt::format(
+          "{} has failed{}: {}.", name_deployment(stack, *failed),
+          failed->is_atomic() && failed->result == DeploymentResult::kRestored ? " and was rolled back" : "",
+          failed->failure.message),
       .fix = "Fix the cause, and deploy the stack again. To leave the stack as it is, dismiss the failure.",
       .commands = {"panal stack dismiss " + shell_quote(stack)},
       .object = "stack/" + stack,
