@@ -120,6 +120,16 @@ bool is_pruned_to_nothing(const StackHistory& history) {
          deployment->result != DeploymentResult::kNone;
 }
 
+// Whether a client has waited for the revision in vain, and one of its new specs has never worked.
+static bool has_stayed_unverified(const StackHistory& history, const Revision& revision) {
+  const StackDeployment* deployment = history.find_deployment(revision.deployment);
+  return deployment && deployment->is_awaited() && deployment->result > DeploymentResult::kOpen &&
+         deployment->result != DeploymentResult::kSucceeded &&
+         std::ranges::any_of(history.specs, [&revision](const RecordedSpec& recorded) {
+           return recorded.first_revision == revision.number && !recorded.has_worked;
+         });
+}
+
 uint64_t previous_revision(const StackHistory& history) {
   if (!history.has_services() && !is_pruned_to_nothing(history)) return 0;
   const std::map<uint64_t, uint64_t> starts = find_release_starts(history);
@@ -135,7 +145,8 @@ uint64_t previous_revision(const StackHistory& history) {
     };
     const bool is_equal = are_revisions_equal(history, number, history.latest(), is_same_in_history);
     const bool is_other_release = !is_equal && !current_releases.contains(starts.at(number));
-    const bool has_failed = has_revision_failed(history, revision);
+    const bool has_failed =
+        has_revision_failed(history, revision) || has_stayed_unverified(history, revision);
     if (has_failed && (is_equal || std::ranges::any_of(history.specs, brings_failure_back))) continue;
     if (is_other_release && !has_failed) return number;
     uint64_t& best = is_other_release ? no_worse : is_equal ? equal : adjusted;

@@ -306,7 +306,8 @@ Goal choose_goal(const Store& store, const Service& service, const std::set<std:
 Judgment judge(const Store& store, const Service& service, const TaskReports& reports, Goal goal,
                WallTime since, WallTime now) {
   if (has_schedule(service.spec)) return {.verdict = Judgment::Verdict::kVerified, .status = "scheduled"};
-  if (is_run_withheld(service)) return {.verdict = Judgment::Verdict::kVerified, .status = "not run again"};
+  if (is_run_withheld(service) || (is_job(service.spec.mode) && service.last_run == WallTime{}))
+    return {.verdict = Judgment::Verdict::kVerified, .status = "not run again"};
   if (is_job(service.spec.mode)) goal = Goal::kFinish;
   Judgment judgment = ServiceTrial(store, service, reports, goal, since, now).judge();
   CHECK(judgment.is_verified() == judgment.failure.message.empty());

@@ -301,6 +301,11 @@ static std::string find_pruned_server(const Store& store, const StackHistory& hi
   return {};
 }
 
+static bool may_be_running_command(const Store& store, const Service& service) {
+  return service.spec.task.restart.condition == RestartCondition::kNone && service.spec.ports.empty() &&
+         !has_checked_ports(store, service) && count_replicas(store, service).running > 0;
+}
+
 // A new server that has quit looks like a one-time command, so it must not take the place of one that ran.
 Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
   CHECK(std::ranges::all_of(members, &Judgment::is_verified, &Member::judgment));
@@ -313,10 +318,15 @@ Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
         ports.fault && (ports.fault->is_suspect || ports.is_failing()))
       decision.warnings.push_back("service " + member.name + ": " +
                                   describe_port_fault(*ports.fault, "task"));
-    if (!service || !member.judgment.has_finished || !may_finish(service->spec) ||
-        must_complete_.contains(member.name))
-      continue;
+    if (!service || !may_finish(service->spec) || must_complete_.contains(member.name)) continue;
     const bool is_new = !settled.contains(member.name);
+    if (!member.judgment.has_finished) {
+      if (is_new && may_be_running_command(store_, *service))
+        decision.warnings.push_back("service " + member.name +
+                                    " still runs, so it counts as a server and its exit is not awaited; if "
+                                    "it is a one-time command, give it the mode replicated-job");
+      continue;
+    }
     const bool was_expected = is_changed(member.name)
                                   ? choose_goal(store_, *service, must_complete_) == Goal::kFinish
                                   : is_one_time_command(history_, *history_.find_current(member.name));

@@ -164,6 +164,29 @@ TEST_CASE("deployment result: an exit that no earlier release explains gives a w
   CHECK(cluster.deployment().warnings.empty());
 }
 
+TEST_CASE("deployment result: a new service that is never restarted counts as a server only with a warning") {
+  ResultCluster cluster;
+  const auto runs_once = [](RecordedSpec& recorded) {
+    recorded.spec.task.restart.condition = RestartCondition::kNone;
+  };
+  cluster.run(cluster.plan_with({{"c", "image:1"}}, "c", runs_once));
+  CHECK(cluster.deployment().warnings.size() == 1);
+  cluster.run(cluster.plan_with({{"c", "image:2"}}, "c", runs_once));
+  CHECK(cluster.deployment().warnings.empty());
+}
+
+TEST_CASE("rollback: it passes over a release that was replaced while a client waited for it") {
+  ResultCluster cluster;
+  DeploymentPlan plan = cluster.steps_of({{"a", "image:2"}});
+  SUBCASE("awaited") { plan.is_awaited = true; }
+  SUBCASE("detached") {}
+  cluster.start(plan, DeploymentMode::kPlain);
+  cluster.watch(2s);
+  cluster.run_awaited(cluster.steps_of({{"a", "image:3"}}));
+  cluster.roll_back();
+  CHECK(cluster.images()["a"] == (plan.is_awaited ? "image:1" : "image:2"));
+}
+
 TEST_CASE("rollback: a new secret does not run the one-time command that it has withheld") {
   ResultCluster cluster;
   const auto runs_once_with_secret = [](RecordedSpec& recorded) {
