@@ -19,6 +19,12 @@ void FactSender::enable(uint32_t heartbeat_factor) {
   schedule();
 }
 
+// The leader takes a task that a session's first report lacks for one whose sockets are not visible.
+bool FactSender::has_news() const {
+  return interval_ && source_ && source_->version() != sent_version_ &&
+         (sent_version_ != 0 || !source_->lacks_tasks());
+}
+
 // The agent sends a message whenever it wakes, so it is not woken before the facts are due.
 void FactSender::schedule() {
   if (!has_news() || timer_.is_pending()) return;

@@ -18,7 +18,7 @@ class FactSender {
   std::optional<NodeFacts> take();
 
  private:
-  bool has_news() const { return interval_.has_value() && source_ && source_->version() != sent_version_; }
+  bool has_news() const;
   void schedule();
 
   Loop& loop_;

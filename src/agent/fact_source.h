@@ -25,6 +25,12 @@ class FactSource {
     changed.emit();
   }
 
+  // Whether current() lacks the listeners of all tasks, because their ports have only just been assigned.
+  bool lacks_tasks() const { return lacks_tasks_; }
+  void set_lacks_tasks(bool lacks) {
+    if (std::exchange(lacks_tasks_, lacks) && !lacks) changed.emit();
+  }
+
   // The agent calls it with each update from the leader.
   virtual void assign(const Assignments&) {}
   // Looks at all observed sockets and volumes again, and returns once current() has the result, or after a
@@ -36,6 +42,7 @@ class FactSource {
  private:
   std::optional<NodeFacts> facts_;
   uint64_t version_ = 0;
+  bool lacks_tasks_ = false;
 };
 
 }  // namespace panal

@@ -347,6 +347,7 @@ void FakeExecutor::report_facts() {
 void FakeExecutor::assign(const Assignments& assignments) {
   auto ports = collect_task_ports(assignments);
   if (ports == task_ports_) return;
+  if (task_ports_.empty()) set_lacks_tasks(true);
   task_ports_ = std::move(ports);
   schedule_observation();
 }
@@ -355,7 +356,9 @@ void FakeExecutor::schedule_observation() {
   if (!facts || dead_ || std::exchange(is_observation_due_, true)) return;
   loop_.call_after(kObservationDelay, [this] {
     is_observation_due_ = false;
-    if (!dead_) publish(observe());
+    if (dead_) return;
+    publish(observe());
+    set_lacks_tasks(false);
   });
 }
 

@@ -81,6 +81,7 @@ void FactObserver::track(const Container& container) {
 void FactObserver::assign(const Assignments& assignments) {
   auto ports = collect_task_ports(assignments);
   if (ports == task_ports_) return;
+  if (task_ports_.empty()) set_lacks_tasks(true);
   task_ports_ = std::move(ports);
   wake();
 }
@@ -106,7 +107,9 @@ Task<void> FactObserver::run() {
   while (!stop_.is_cancelled()) {
     const uint64_t refreshes = requested_refreshes_;
     needs_pass_ = false;
+    const bool adds_tasks = lacks_tasks();
     co_await observe(needs_refresh());
+    if (adds_tasks) set_lacks_tasks(false);
     finished_refreshes_ = refreshes;
     pass_finished_.notify(deps_.loop);
 
