@@ -63,6 +63,7 @@ ServiceSpec StackFile::spec_of(ShopRole role) const {
 static std::string describe_shop(const std::vector<ServiceSpec>& specs,
                                  const std::map<std::string, std::string>& secrets, int kept_snapshots) {
   std::vector<std::string> parts;
+  parts.reserve(specs.size() + secrets.size());
   for (const ServiceSpec& spec : specs)
     parts.push_back(fmt::format("{}={}{}{}", spec.name, spec.task.container.image,
                                 is_job(spec.mode) ? "(job)" : fmt::format("x{}", spec.replicas),
@@ -74,6 +75,7 @@ static std::string describe_shop(const std::vector<ServiceSpec>& specs,
 
 std::string StackFile::describe() const {
   std::vector<ServiceSpec> specs;
+  specs.reserve(services.size());
   for (const auto& [role, entry] : services) specs.push_back(spec_of(role));
   return describe_shop(specs, secrets, kept_snapshots);
 }
