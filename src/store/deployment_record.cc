@@ -120,7 +120,10 @@ void advance_deployment(StackHistory& history, const Command& command) {
   if (transition.state < deployment.state) return;
 
   if (deployment.has_plan() && deployment.state == kSending) deployment.plan = transition.plan;
-  if (transition.undo) deployment.undo = transition.undo;
+  if (transition.undo) {
+    deployment.undo = transition.undo;
+    deployment.undone_steps = 0;
+  }
   if (!transition.already_down.empty()) deployment.already_down = transition.already_down;
   mark_steps_applied(history, deployment.plan, deployment.applied_steps, transition.applied_steps);
   if (deployment.undo)
@@ -134,11 +137,14 @@ void advance_deployment(StackHistory& history, const Command& command) {
   set_deployment_state(deployment, transition.state, command.time);
 
   if (transition.state == kWatching || transition.state == kSucceeded || transition.state == kApplied) return;
-  // What others write once the undo's plan is made stays, but a manager before 0.18.0 knows no such plan.
-  if (!deployment.undo || transition.undo || deployment.result == DeploymentResult::kNone)
+  // What others write once the undo's plan is made stays.
+  if (!deployment.undo || transition.undo)
     for (Revision& revision : history.revisions)
       revision.is_undone |=
           revision.number > deployment.base_revision && revision.cause != RevisionCause::kRollback;
+  // The swarm's rollback of a service may have left nothing for the undo to write.
+  if (deployment.undo && deployment.result == DeploymentResult::kRestored && !history.revisions.empty())
+    history.revisions.back().is_undone = false;
   if (transition.state == kRolledBack)
     deployment.base_revision = command.author.restored_revision.value_or(0);
 }

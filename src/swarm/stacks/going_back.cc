@@ -46,11 +46,15 @@ Result<DeploymentPlan> plan_going_back(const Context& context, const StackHistor
     if (!is_job(service->spec.mode) && !is_run_withheld(*service)) starting.insert(service->spec.name);
   }
 
+  const auto is_starting = [&](const std::string& name) {
+    const Service* service = find_stack_service(store, history.meta.id, name);
+    return starting.contains(name) || (service && target.specs.contains(name) && is_rollout_active(*service));
+  };
   for (const auto& [name, recorded] : target.specs) {
     DeploymentStep& step = plan.steps.emplace_back(DeploymentStep{recorded});
     for (const StepDependency& dependency : recorded.dependencies)
       if (!dependency.is_order_only && !dependency.must_complete && starting.contains(name) &&
-          starting.contains(dependency.service))
+          is_starting(dependency.service))
         step.dependencies.push_back(dependency);
   }
   plan.steps = sort_by_dependencies(std::move(plan.steps));

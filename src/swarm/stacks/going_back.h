@@ -9,7 +9,7 @@ namespace panal::stacks {
 // When the services that the target lacks are removed. One whose place another needs always goes first.
 enum class Removals { kFirst, kLast };
 
-// Fails if the swarm would reject the target. Each step waits for the dependencies that the plan changes, and
+// Fails if the swarm would reject the target. Each step waits for the dependencies that are changing, and
 // the plan judges the services that it changes.
 Result<DeploymentPlan> plan_going_back(const Context& context, const StackHistory& history,
                                        const RestoreTarget& target, Removals removals);

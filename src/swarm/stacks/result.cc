@@ -107,6 +107,7 @@ bool DeploymentJudge::is_replaced(const Service& service) const {
   const Revision* origin = current ? history_.find(current->first_revision) : nullptr;
   if (!is_changed(name) || !origin || origin->deployment == deployment_.id || !deployment_.has_plan())
     return false;
+  if (deployment_.is_atomic() && origin->cause == RevisionCause::kServiceRollback) return false;
   for (const RecordedSpec& written : std::views::reverse(history_.specs)) {
     const Revision* revision = history_.find(written.first_revision);
     const bool is_own = revision && revision->deployment == deployment_.id;

@@ -253,6 +253,9 @@ class TurnTaker {
   }
 
   Outcome<Command> go_back() {
+    if (deployment_.undo)
+      if (Command revised = revise_undo(context_, history_, input_.authorize); !revised.empty())
+        return revised;
     if (const auto displaced = still_present(plan_.displaced); !displaced.empty())
       return remove(displaced, deployment_.state);
     if (deployment_.pending_steps().empty()) return conclude();

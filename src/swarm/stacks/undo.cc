@@ -173,13 +173,13 @@ class DeploymentUndo {
     return command;
   }
 
-  // The undo is a single command if nothing remains to be verified, or if the client has written the
-  // services, because the store expects that of such a deployment.
+  // The undo is a single command if nothing remains to be verified, or if the deployment has no result. Its
+  // client then judges the undo, and a manager before 0.18.0 must record the same.
   Result<Command> begin(const RestoreTarget& target) const {
     TRY(Command command, restore(target));
     std::vector<std::string> warnings = warnings_;
     std::ranges::move(find_unpinned_image_warnings(command), std::back_inserter(warnings));
-    if (target.specs.empty() || !deployment_.has_plan()) {
+    if (target.specs.empty() || deployment_.result == DeploymentResult::kNone) {
       command.transition->state = DeploymentState::kRolledBack;
       command.transition->result = DeploymentResult::kRestored;
     } else {
@@ -247,6 +247,26 @@ Command fail_undo(const Context& context, const StackHistory& history, const std
   command.transition->failure = deployment.failure;
   command.transition->failure.message += "; cannot roll back: " + reason;
   command.transition->result = DeploymentResult::kFailed;
+  return command;
+}
+
+Command revise_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize) {
+  const StackDeployment& deployment = *history.active_deployment();
+  std::map<std::string, const ServiceSpec*> edited;
+  for (const DeploymentStep& step : deployment.pending_steps())
+    if (deployment.edits.contains(step.service.spec.name))
+      edited[step.service.spec.name] = &step.service.spec;
+  if (edited.empty()) return {};
+
+  Command command = DeploymentUndo(context, history, authorize).undo_all();
+  const auto differs = [&edited](const DeploymentStep& step) {
+    const auto planned = edited.find(step.service.spec.name);
+    return planned != edited.end() && !is_same_in_history(*planned->second, step.service.spec);
+  };
+  if (!command.transition->undo || std::ranges::none_of(command.transition->undo->steps, differs)) return {};
+  std::erase_if(command.transition->warnings, [&deployment](const std::string& warning) {
+    return std::ranges::count(deployment.warnings, warning) > 0;
+  });
   return command;
 }
 

@@ -9,6 +9,9 @@ const Service* find_running_job(const Store& store, const StackHistory& history,
 
 // Returns the write that stores the undo's plan, or an earlier one, or an empty command while it has to wait.
 Command begin_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize);
+// Returns the write that replaces the undo's plan if that would overwrite another request's later change, or
+// else an empty command.
+Command revise_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize);
 // Ends the active deployment, because the swarm has rejected its undo.
 Command fail_undo(const Context& context, const StackHistory& history, const std::string& reason);
 

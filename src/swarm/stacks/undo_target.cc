@@ -73,7 +73,7 @@ uint64_t find_working_revision(const StackHistory& history, const std::vector<Re
 
 RestoreTarget choose_undo_target(const StackHistory& history) {
   const StackDeployment& deployment = *history.active_deployment();
-  const RestoreTarget base = make_restore_target(history, deployment.base_revision);
+  RestoreTarget base = make_restore_target(history, deployment.base_revision);
   RestoreTarget target = base;
   std::vector<RecordedSpec*> returning;
   for (const DeploymentStep& step : deployment.plan.steps)
