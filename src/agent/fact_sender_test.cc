@@ -38,6 +38,20 @@ TEST_CASE("fact sender: a session sends the facts once, and then changes at a li
   CHECK_FALSE(sender.is_due());
 }
 
+TEST_CASE("fact sender: the first report of a session waits for the listeners of the tasks") {
+  test::VirtualLoop loop;
+  CancelToken stop;
+  Event wake;
+  FactSource source;
+  FactSender sender(loop, stop, &source, wake);
+  source.publish({});
+  source.set_lacks_tasks(true);
+  sender.enable(1);
+  CHECK_FALSE(sender.is_due());
+  source.set_lacks_tasks(false);
+  CHECK(sender.is_due());
+}
+
 TEST_CASE("fact sender: empty facts differ from none in a message") {
   AgentMessage message;
   CHECK_FALSE(decode_agent_message(encode(message)).value().facts.has_value());

@@ -385,6 +385,25 @@ TEST_CASE("rollback: an unchanged service keeps its dependency on one that a lat
   CHECK(std::ranges::count(recorded, "shop_b", &StepDependency::service) == 1);
 }
 
+TEST_CASE("deployment result: an undo keeps a change of a service that it has still to write") {
+  ResultCluster cluster;
+  const auto needs_b = [](RecordedSpec& recorded) { recorded.dependencies = {{.service = "shop_b"}}; };
+  const auto release = [&](const std::string& a, const std::string& b) {
+    DeploymentPlan plan = cluster.plan_with({{"a", a}, {"b", b}}, "a", needs_b);
+    std::swap(plan.steps[0], plan.steps[1]);
+    return plan;
+  };
+  cluster.run(release("image:2", "image:2"));
+  cluster.start(release("bad", "image:3"));
+  for (int seconds = 0; seconds < 600 && !cluster.deployment().undo; ++seconds) cluster.watch(1s);
+  REQUIRE(cluster.images()["a"] == "bad");
+  cluster.scale("a", 2);
+  cluster.finish();
+  CHECK(cluster.deployment().result == DeploymentResult::kRestored);
+  CHECK(cluster.images() == StackImages{{"a", "image:2"}, {"b", "image:2"}});
+  CHECK(cluster.spec("a").replicas == 2);
+}
+
 TEST_CASE("rollback: it does not create a service that another request has removed meanwhile") {
   ResultCluster cluster;
   const auto needs_b = [](RecordedSpec& recorded) { recorded.dependencies = {{.service = "shop_b"}}; };
