@@ -37,6 +37,7 @@ void ContainerChecker::begin_round() {
     allowed_runs_[image] = 1;
     started_.emplace(task.service_name, image);  // Its dependencies were those of the earlier round.
   }
+  for (const auto& [id, service] : store_.services) initial_spec_versions_[id] = service.spec_version;
   healthy_.clear();
   for (const Container* container : running_containers())
     if (container->healthy) healthy_.emplace(container->service_name, container->image);
@@ -86,6 +87,8 @@ void ContainerChecker::check_migration_is_allowed(const Container& started) {
 }
 
 void ContainerChecker::check_order(const Container& started) {
+  // The rolling update of an earlier round may still be under way.
+  if (started.spec_version <= initial_spec_versions_[started.service_id]) return;
   bool is_too_early = false;
   for (const auto& [file, direction] : ordered_files_)
     for (const auto& [role, entry] : file.services) {

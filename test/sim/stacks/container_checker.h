@@ -58,6 +58,7 @@ class ContainerChecker {
   std::map<std::string, int> allowed_runs_;  // by image
   std::vector<std::pair<StackFile, Direction>> ordered_files_;
   std::set<Version> started_, healthy_;
+  std::map<std::string, uint64_t> initial_spec_versions_;  // by service ID
 };
 
 }  // namespace panal::sim
