@@ -121,7 +121,8 @@ class StackResultTest(StackCase):
 
     def test_a_stopped_worker_is_no_one_time_command(self):
         def release(number):
-            return stack_file(worker=with_restart_condition(service(f'sh -c "trap exit TERM; while sleep 0.{number}; do :; done"'), "on-failure"))
+            command = f'sh -c "quit() {{ exit 0; }}; trap quit TERM; sleep 99{number} & wait"'
+            return stack_file(worker=with_restart_condition(service(command).replace("KILL", "TERM"), "on-failure"))
 
         self.deploy(release(1), "--atomic").check()
         task = self.task_ids("shop_worker").pop()
