@@ -35,7 +35,7 @@ class RunningTest(SurvivalCase):
     def test_containers_run_on_and_are_taken_back(self):
         identity = self.start_box("sleep 5432")
         before = self.host.inspect("box")
-        process = self.outside_pid("^sleep 5432")
+        process = until(lambda: self.outside_pid("^sleep 5432"), "the shell has started sleep")
         for way in (self.host.kill9, self.host.stop):
             way()
             self.assertEqual(self.outside_pid("^sleep 5432"), process, "the container must run while the engine is away")
