@@ -120,7 +120,7 @@ bool is_pruned_to_nothing(const StackHistory& history) {
          deployment->result != DeploymentResult::kNone;
 }
 
-// Whether a client has waited for the revision in vain, and one of its new specs has never worked.
+// Whether the awaited deployment of the revision has ended without success, and a new spec has never worked.
 static bool has_stayed_unverified(const StackHistory& history, const Revision& revision) {
   const StackDeployment* deployment = history.find_deployment(revision.deployment);
   return deployment && deployment->is_awaited() && deployment->result > DeploymentResult::kOpen &&
