@@ -13,8 +13,18 @@ static Result<> require_stack(const Rights& rights, const std::string& stack) {
   return rights.owns(stack) ? Result<>{} : rights.deny("the stack " + stack, "stack", stack);
 }
 
+static bool affects_home(const Store& store, const Command& command) {
+  const std::optional<DeploymentTransition>& transition = command.transition;
+  if (!transition) return !command.home_changes.empty();
+  const auto history = store.stacks.find(transition->stack);
+  const bool has_home = history != store.stacks.end() && history->second.home && history->second.has_services();
+  return has_home || transition->plan.home || (transition->project && transition->project->home);
+}
+
 Result<> check_deployment_changes(const Rights& rights, const Command& command) {
   if (command.transition) TRYV(require_stack(rights, command.transition->stack));
+  if (affects_home(rights.store(), command))
+    return rights.deny_without_admin("changing a project that has containers on a node");
   if (!command.queue_change) return {};
   TRYV(require_stack(rights, command.queue_change->stack));
   const auto history = rights.store().stacks.find(command.queue_change->stack);

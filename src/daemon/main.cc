@@ -309,6 +309,7 @@ TransportKind default_transport(const DaemonOptions& options) {
 NodeDescription describe_node(const SystemInfo& info) {
   NodeDescription out;
   out.hostname = info.node_name;
+  out.machine_id = info.id;
   out.architecture = info.architecture;
   out.variant = cpu_variant(info);
   out.engine_version = kVersion;

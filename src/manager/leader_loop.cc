@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "manager/home_poller.h"
 #include "swarm/allocator/encryption_keys.h"
 #include "swarm/stacks/deployment_runner.h"
 #include "swarm/volumes/observations.h"
@@ -65,7 +66,9 @@ static void log_plan(const Store& store, const Command& command) {
 
 LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)),
-      prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_) {}
+      prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_),
+      homes_(std::make_unique<HomePoller>(
+          HomePoller::Deps{deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_, deps_.node_id})) {}
 
 LeaderLoop::~LeaderLoop() = default;
 
@@ -101,6 +104,7 @@ void LeaderLoop::stop() {
 Task<void> LeaderLoop::join() {
   co_await scope_.join();
   co_await prefetcher_.join();
+  co_await homes_->join();
 }
 
 Task<void> LeaderLoop::run() {
@@ -113,7 +117,8 @@ void LeaderLoop::begin_term() {
   planner_ = std::make_unique<Planner>(store());
   planner_->watch(deps_.raft.mutable_store());
   deployments_ = std::make_unique<stacks::DeploymentRunner>(
-      std::bind_front(&Proposer::authorize, &deps_.proposer), deps_.loop.wall_now());
+      std::bind_front(&Proposer::authorize, &deps_.proposer), deps_.loop.wall_now(),
+      std::bind_front(&HomePoller::poll, homes_.get()));
   term_start_ = deps_.loop.now();
   last_node_check_ = term_start_;
   deps_.nodes.begin_term(term_start_);
@@ -126,6 +131,7 @@ void LeaderLoop::begin_term() {
 void LeaderLoop::end_term() {
   planner_.reset();
   prefetcher_.clear();
+  homes_->clear();
   transport_controller_ = {};
   deployments_.reset();
   deps_.policies = {};

@@ -26,6 +26,7 @@ namespace panal {
 namespace stacks {
 class DeploymentRunner;
 }
+class HomePoller;
 
 // Resolves an image tag to a digest of the form "sha256:...", and to the platforms of that image.
 using DigestResolver = std::function<Task<Result<ResolvedImage>>(std::string image, std::string registry_auth,
@@ -83,6 +84,7 @@ class LeaderLoop {
   Deps deps_;
   CancelToken stop_;
   ImagePrefetcher prefetcher_;
+  const std::unique_ptr<HomePoller> homes_;
   TransportController transport_controller_;
   std::unique_ptr<Planner> planner_;                       // Null unless the loop is running.
   std::unique_ptr<stacks::DeploymentRunner> deployments_;  // Likewise.

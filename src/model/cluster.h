@@ -64,6 +64,7 @@ struct NodeDescription {
   DeviceOffer device_offer = {};
   std::string variant = {};  // the newest one that the CPU supports, such as "v7"; empty: unknown
   std::vector<std::string> volume_plugins = {};  // sorted by name
+  std::string machine_id = {};                   // the engine's ID, which outlasts a membership
   bool operator==(const NodeDescription&) const = default;
 };
 

@@ -393,6 +393,7 @@ void fields(A& a, NodeDescription& d) {
   a.opt("Variant", d.variant);
   a.opt("Battery", d.has_battery);
   a.opt("VolumePlugins", d.volume_plugins);
+  a.opt("MachineID", d.machine_id);
   if (A::kReading || d.device_offer != DeviceOffer{}) a("DeviceOffer", d.device_offer);
 }
 template <class A>

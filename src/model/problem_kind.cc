@@ -80,6 +80,8 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kUpdateStuck, "update-stuck", "update"},
     {ProblemKind::kDeploymentFailed, "deployment-failed", "deployment"},
     {ProblemKind::kDeploymentOverdue, "deployment-overdue", "deployment"},
+    {ProblemKind::kProjectHome, "project-home", "deployment"},
+    {ProblemKind::kProjectChanged, "project-changed", "deployment"},
     {ProblemKind::kContainer, "container", "containers"},
     {ProblemKind::kContainerPortClosed, "container-port-closed", "containers"},
     {ProblemKind::kImageMissing, "image-missing", "images"},

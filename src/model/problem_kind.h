@@ -81,6 +81,8 @@ enum class ProblemKind {
   kUpdateStuck,
   kDeploymentFailed,
   kDeploymentOverdue,
+  kProjectHome,
+  kProjectChanged,
   kContainer,
   kContainerPortClosed,
   kImageMissing,

@@ -83,8 +83,26 @@ const StackDeployment* StackHistory::find_deployment(const std::string& id) cons
   return found == deployments.end() ? nullptr : &*found;
 }
 
+const RecordedHome* StackHistory::home_of(uint64_t revision) const {
+  const auto found = std::ranges::find_if(
+      home_releases, [revision](const RecordedHome& recorded) { return recorded.is_in(revision); });
+  return found == home_releases.end() ? nullptr : &*found;
+}
+
+const RecordedHome* StackHistory::current_home() const {
+  return home_releases.empty() || home_releases.back().last_revision != 0 ? nullptr : &home_releases.back();
+}
+
 bool StackHistory::has_services() const {
-  return std::ranges::count(specs, 0, &RecordedSpec::last_revision) > 0;
+  const RecordedHome* at_home = current_home();
+  return (at_home && !at_home->release.services.empty()) ||
+         std::ranges::count(specs, 0, &RecordedSpec::last_revision) > 0;
+}
+
+size_t StackHistory::count_services(uint64_t revision) const {
+  const RecordedHome* at_home = home_of(revision);
+  const auto is_in = [revision](const RecordedSpec& recorded) { return recorded.is_in(revision); };
+  return (at_home ? at_home->release.services.size() : 0) + std::ranges::count_if(specs, is_in);
 }
 
 bool StackHistory::is_latest_deployment(const StackDeployment& deployment) const {

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "model/cluster.h"
+#include "model/home.h"
 
 namespace panal {
 
@@ -144,6 +145,18 @@ struct DeploymentStep {
   std::vector<StepDependency> dependencies = {};  // those that the write waits for
 };
 
+// The convergence of some services at home.
+struct HomeStep {
+  uint64_t position = 0;  // the number of DeploymentSteps that precede it
+  std::vector<std::string> services = {};
+  std::vector<StepDependency> dependencies = {};  // on swarm services
+};
+
+struct HomePlan {
+  std::optional<HomeRelease> release = {};  // It moves to the history with the first step.
+  std::vector<HomeStep> steps = {};         // A rollback or an undo has none, and restores the home first.
+};
+
 struct DeploymentPlan {
   std::vector<DeploymentStep> steps = {};
   // The IDs of the services to remove: before another one needs their place, and after the success.
@@ -153,6 +166,7 @@ struct DeploymentPlan {
   bool is_awaited = false;                         // A client waits for the result of a plain deployment.
   bool ignores_ports = false;
   uint64_t timeout_seconds = 0;  // from its start; 0: only a lack of progress ends it
+  std::optional<HomePlan> home = {};
 };
 
 struct DeploymentFailure {
@@ -188,6 +202,7 @@ struct StackDeployment {
   std::optional<DeploymentPlan> undo = {};     // set once the undo has begun
   uint64_t undone_steps = 0;
   std::string undo_error = {};  // why the restored services do not work
+  HomeProgress home = {};
 
   // Whether it has the stack's turn.
   bool is_active() const { return state <= DeploymentState::kFailed; }
@@ -216,6 +231,9 @@ struct StackHistory {
   std::vector<ClusterNetwork> removed_networks;  // those that `specs` refer to
   std::vector<StackDeployment> deployments;      // Only the last one can be active.
   std::vector<QueuedDeployment> queue;
+  std::optional<ProjectHome> home;
+  std::vector<RecordedHome> home_releases;
+  bool is_swarm_project = false;  // `panal deploy --swarm` has deployed it.
 
   // Returns 0 if there is no revision.
   uint64_t latest() const { return revisions.empty() ? 0 : revisions.back().number; }
@@ -225,7 +243,12 @@ struct StackHistory {
   // Returns the spec that the service has now, or null.
   const RecordedSpec* find_current(const std::string& service) const;
   RecordedSpec* find_current(const std::string& service);
+  // These return null if the revision has no release at home.
+  const RecordedHome* home_of(uint64_t revision) const;
+  const RecordedHome* current_home() const;
+  // These two count both kinds of service.
   bool has_services() const;
+  size_t count_services(uint64_t revision) const;
   const StackDeployment* find_deployment(const std::string& id) const;
   const StackDeployment* active_deployment() const;
   // Whether no other deployment or rollback, by any client, has begun since this one.
@@ -238,6 +261,13 @@ struct Author {
   std::string user = {};  // empty: a client with full access, or the swarm
   std::string deployment = {};
   std::optional<uint64_t> restored_revision = {};  // set if the command rolls a stack back
+};
+
+// What `panal deploy` records at the start of a deployment.
+struct ProjectStart {
+  std::optional<ProjectHome> home = {};  // unset: it has only swarm services
+  // The containers as they are, if no revision describes them. It becomes the deployment's base revision.
+  std::optional<HomeRelease> present = {};
 };
 
 // Starts a deployment with the state kSending, or records its progress. The store ignores one that comes too
@@ -260,6 +290,8 @@ struct DeploymentTransition {
   std::optional<DeploymentPlan> undo = {};
   uint64_t undone_steps = 0;
   std::string undo_error = {};
+  std::optional<HomeProgress> home = {};
+  std::optional<ProjectStart> project = {};  // for kSending
 };
 
 // Adds the command's author to the queue of a stack, unless that is full, or removes a place.

@@ -1,6 +1,7 @@
 // The JSON encoding of model/stack.h. Include this header only in .cc files.
 #pragma once
 #include "model/cluster_json.h"
+#include "model/home_json.h"
 #include "model/stack.h"
 
 namespace panal {
@@ -53,6 +54,22 @@ void fields(A& a, DeploymentStep& s) {
   a.opt("DependsOn", s.dependencies);
 }
 template <class A>
+void fields(A& a, HomeStep& s) {
+  a("Position", s.position);
+  a.opt("Services", s.services);
+  a.opt("DependsOn", s.dependencies);
+}
+template <class A>
+void fields(A& a, HomePlan& p) {
+  if (A::kReading || p.release) a("Release", p.release);
+  a.opt("Steps", p.steps);
+}
+template <class A>
+void fields(A& a, ProjectStart& s) {
+  if (A::kReading || s.home) a("Home", s.home);
+  if (A::kReading || s.present) a("Present", s.present);
+}
+template <class A>
 void fields(A& a, DeploymentPlan& p) {
   a.opt("Steps", p.steps);
   a.opt("Displaced", p.displaced);
@@ -62,6 +79,7 @@ void fields(A& a, DeploymentPlan& p) {
   a.opt("Awaited", p.is_awaited);
   a.opt("IgnoresPorts", p.ignores_ports);
   a.opt("Timeout", p.timeout_seconds);
+  if (A::kReading || p.home) a("HomePlan", p.home);
 }
 template <class A>
 void fields(A& a, DeploymentFailure& f) {
@@ -115,6 +133,7 @@ void fields(A& a, StackDeployment& d) {
   a.opt("StopsJobs", d.stops_jobs);
   a.opt("Warnings", d.warnings);
   result_fields(a, d);
+  if (A::kReading || d.plan.home) a("AtHome", d.home);
 }
 template <class A>
 void fields(A& a, StackHistory& h) {
@@ -125,6 +144,9 @@ void fields(A& a, StackHistory& h) {
   a.opt("RemovedNetworks", h.removed_networks);
   a.opt("Deployments", h.deployments);
   a.opt("Queue", h.queue);
+  if (A::kReading || h.home) a("Home", h.home);
+  a.opt("HomeReleases", h.home_releases);
+  a.opt("SwarmProject", h.is_swarm_project);
   // Releases before 0.14.0 have only this member, and only the mode kClientWrites.
   std::optional<StackDeployment> last;
   if (!A::kReading && !h.deployments.empty() && !h.deployments.back().has_plan()) last = h.deployments.back();
@@ -144,6 +166,8 @@ void fields(A& a, DeploymentTransition& t) {
   a.opt("StopsJobs", t.stops_jobs);
   a.opt("Warnings", t.warnings);
   result_fields(a, t);
+  if (A::kReading || t.home) a("AtHome", t.home);
+  if (A::kReading || t.project) a("Project", t.project);
 }
 template <class A>
 void fields(A& a, StackObservation& o) {

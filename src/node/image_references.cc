@@ -44,6 +44,7 @@ ImageReferences references_in_use(const Store& store) {
     if (service.previous) references.add(service.previous->task);
   }
   for (const RecordedSpec* recorded : specs_with_images(store)) references.add(recorded->spec.task);
+  for (const std::string& id : home_images_in_use(store)) references.add(id);
   for (const auto& [id, task] : store.tasks)
     if (!is_terminal(task.status.state)) references.add(task.spec);
   return references;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/home_record.h"
 #include "store/spec_merge.h"
 #include "store/stack_revisions.h"
 
@@ -42,6 +43,7 @@ static void record_new_deployment(StackHistory& history, const Command& command)
     set_deployment_state(history.deployments.back(), DeploymentState::kSuperseded, command.time);
   } else {
     if (!next.plan.restored_revision) forget_removed_stack(history);
+    if (transition.project) record_project_start(history, *transition.project, command.time);
     next.base_revision = history.latest();
   }
   if (history.deployments.size() >= kKeptDeployments) history.deployments.erase(history.deployments.begin());
@@ -134,7 +136,9 @@ void advance_deployment(StackHistory& history, const Command& command) {
   deployment.stops_jobs |= transition.stops_jobs;
   add_warnings(deployment, transition);
   record_result(deployment, transition);
+  if (transition.home) record_home_progress(history, *transition.home);
   set_deployment_state(deployment, transition.state, command.time);
+  if (!deployment.is_active()) conclude_home_progress(history, deployment);
 
   if (transition.state == kWatching || transition.state == kSucceeded || transition.state == kApplied) return;
   // What others write once the undo's plan is made stays.
@@ -171,6 +175,14 @@ static void record_concurrent_edit(StackHistory& history, const std::string& nam
   }
 }
 
+void supersede_removed_deployment(StackHistory& history, WallTime time) {
+  if (!history.active_deployment()) return;
+  StackDeployment& deployment = history.deployments.back();
+  deployment.failure = {"another request has removed the stack's services"};
+  set_deployment_state(deployment, DeploymentState::kSuperseded, time);
+  conclude_home_progress(history, deployment);
+}
+
 void note_write_in_deployment(StackHistory& history, const std::string& name, const Service* service,
                               const Revision& revision, WallTime time) {
   using enum DeploymentState;
@@ -178,10 +190,9 @@ void note_write_in_deployment(StackHistory& history, const std::string& name, co
   StackDeployment& deployment = history.deployments.back();
   if (deployment.has_plan()) {
     if (!deployment.is_active() || deployment.id == revision.deployment) return;
-    const bool removes_stack = !service && history.specs_of(history.latest()).size() == 1;
+    const bool removes_stack = !service && history.count_services(history.latest()) == 1;
     if (!removes_stack) return record_concurrent_edit(history, name, service, revision.user);
-    deployment.failure = {"another request has removed the stack's services"};
-    return set_deployment_state(deployment, kSuperseded, time);
+    return supersede_removed_deployment(history, time);
   }
 
   if (revision.cause == RevisionCause::kFollowTag) return;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "store/deployment_record.h"
+#include "store/home_record.h"
 #include "store/snapshot.h"
 #include "store/stack_revisions.h"
 
@@ -63,8 +64,12 @@ class StackRecorder {
       if (change.kind == Kind::kSecret || change.kind == Kind::kConfig) record_version(change);
       if (change.kind == Kind::kNetwork && !change.object) record_removed_network(change.id);
     }
-    if (command_.transition && !find_manager_without_history(store_))
-      advance_deployment(edit(command_.transition->stack), command_);
+    if (command_.transition && !find_manager_without_history(store_)) {
+      StackHistory& history = edit(command_.transition->stack);
+      if (auto ordered = find_ordered_release(history, command_)) set_home(history, std::move(*ordered));
+      advance_deployment(history, command_);
+    }
+    for (const HomeChange& change : command_.home_changes) record_home_change(change);
     if (command_.queue_change && !find_manager_without_history(store_))
       change_queue(edit(command_.queue_change->stack), command_);
     for (const StackObservation& observation : command_.stack_observations) record_observation(observation);
@@ -170,6 +175,25 @@ class StackRecorder {
       if (history.has_services() && refers_to_network(history, id))
         edit(stack).removed_networks.push_back(
             {.meta = network->meta, .network = network->network, .pools6 = network->pools6});
+  }
+
+  void set_home(StackHistory& history, RecordedHome recorded) {
+    if (refresh_home_release(history, recorded.release)) return;
+    open_revision(history, requested_revision());
+    set_home_release(history, std::move(recorded));
+  }
+
+  void record_home_change(const HomeChange& change) {
+    if (!store_.stacks.contains(change.stack) || !store_.stacks.at(change.stack).home) return;
+    StackHistory& history = edit(change.stack);
+    if (change.action == HomeChange::Action::kMove) {
+      history.home = change.home;
+      return;
+    }
+    supersede_removed_deployment(history, command_.time);
+    if (change.action != HomeChange::Action::kForget) return;
+    if (history.has_services()) set_home(history, {});
+    history.home.reset();
   }
 
   void record_observation(const StackObservation& observation) {

@@ -41,12 +41,26 @@ std::set<std::string> find_changed_versions(const StackHistory& history, uint64_
   return changed;
 }
 
+std::set<std::string> find_changes_at_home(const StackHistory& history, uint64_t a, uint64_t b) {
+  const RecordedHome *first = history.home_of(a), *second = history.home_of(b);
+  std::set<std::string> changed;
+  for (const auto& [one, other] : {std::pair(first, second), std::pair(second, first)}) {
+    if (!one || one == other) continue;
+    for (const HomeService& service : one->release.services)
+      if (const HomeService* namesake = other ? other->release.find(service.name) : nullptr;
+          !namesake || namesake->fingerprint != service.fingerprint)
+        changed.insert(service.name);
+  }
+  return changed;
+}
+
 static bool are_revisions_equal(const StackHistory& history, uint64_t earlier, uint64_t later,
                                 const std::function<bool(const ServiceSpec&, const ServiceSpec&)>& is_same) {
   const auto is_same_entry = [&is_same](const auto& a, const auto& b) {
     return a.second == b.second || is_same(a.second->spec, b.second->spec);
   };
   return std::ranges::equal(history.specs_of(earlier), history.specs_of(later), is_same_entry) &&
+         find_changes_at_home(history, earlier, later).empty() &&
          find_changed_versions(history, earlier, later).empty();
 }
 
@@ -77,8 +91,7 @@ static bool is_whole_revision(const StackHistory& history, uint64_t number) {
     else if (begun.contains(revision.deployment))
       return false;
   }
-  return std::ranges::any_of(history.specs,
-                             [number](const RecordedSpec& recorded) { return recorded.is_in(number); });
+  return history.count_services(number) > 0;
 }
 
 bool is_only_adjusted(ServiceSpec a, ServiceSpec b) {
@@ -181,7 +194,7 @@ std::set<uint64_t> revisions_with_images(const StackHistory& history) {
   return find_kept_revisions(history, kRevisionsWithImages);
 }
 
-static bool is_in_any_revision(const RecordedSpec& recorded, const std::set<uint64_t>& revisions) {
+static bool is_in_any_revision(const auto& recorded, const std::set<uint64_t>& revisions) {
   return std::ranges::any_of(revisions, [&recorded](uint64_t number) { return recorded.is_in(number); });
 }
 
@@ -198,6 +211,23 @@ std::vector<const RecordedSpec*> specs_with_images(const Store& store) {
   return specs;
 }
 
+std::set<std::string> home_images_in_use(const Store& store) {
+  std::set<std::string> ids;
+  const auto add = [&ids](const HomeRelease& release) {
+    for (const HomeService& service : release.services) ids.insert(service.image_id);
+  };
+  for (const auto& [stack, history] : store.stacks) {
+    if (!history.home) continue;
+    const std::set<uint64_t> revisions = revisions_with_images(history);
+    for (const RecordedHome& recorded : history.home_releases)
+      if (is_in_any_revision(recorded, revisions)) add(recorded.release);
+    if (const StackDeployment* active = history.active_deployment();
+        active && active->plan.home && active->plan.home->release)
+      add(*active->plan.home->release);
+  }
+  return ids;
+}
+
 bool refers_to_network(const StackHistory& history, const std::string& id) {
   return std::ranges::any_of(history.specs, [&id](const RecordedSpec& recorded) {
     return std::ranges::count(recorded.spec.task.networks, id, &NetworkAttachment::target) > 0;
@@ -211,6 +241,8 @@ void drop_old_revisions(StackHistory& history) {
                 [&kept](const Revision& revision) { return !kept.contains(revision.number); });
   std::erase_if(history.specs,
                 [&kept](const RecordedSpec& recorded) { return !is_in_any_revision(recorded, kept); });
+  std::erase_if(history.home_releases,
+                [&kept](const RecordedHome& recorded) { return !is_in_any_revision(recorded, kept); });
   std::erase_if(history.replaced_versions,
                 [&kept](const ReplacedVersion& replaced) { return replaced.last_revision < *kept.begin(); });
   std::erase_if(history.removed_networks, [&history](const ClusterNetwork& network) {
@@ -224,7 +256,11 @@ void forget_removed_stack(StackHistory& history) {
   history.revisions.clear();
   history.specs.clear();
   history.removed_networks.clear();
-  if (!active) history.replaced_versions.clear();
+  history.home_releases.clear();
+  if (active) return;
+  history.replaced_versions.clear();
+  history.home.reset();
+  history.is_swarm_project = false;
 }
 
 }  // namespace panal

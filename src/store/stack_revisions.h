@@ -16,6 +16,8 @@ std::string find_earlier_version(const StackHistory& history, std::string id, ui
                                  uint64_t later);
 // Returns the names of the secrets and configs whose content differs between two revisions.
 std::set<std::string> find_changed_versions(const StackHistory& history, uint64_t earlier, uint64_t later);
+// Returns the services whose containers at home differ between two revisions, by their names in the file.
+std::set<std::string> find_changes_at_home(const StackHistory& history, uint64_t a, uint64_t b);
 
 // Whether the revision was undone, or has added a spec that has failed.
 bool introduces_failure(const StackHistory& history, const Revision& revision);
@@ -34,6 +36,8 @@ uint64_t previous_revision(const StackHistory& history);
 std::set<uint64_t> revisions_with_images(const StackHistory& history);
 // Returns their specs, and those that deployments are about to write, for all stacks.
 std::vector<const RecordedSpec*> specs_with_images(const Store& store);
+// Returns the IDs of the images that those revisions and deployments have at the projects' homes.
+std::set<std::string> home_images_in_use(const Store& store);
 
 bool refers_to_network(const StackHistory& history, const std::string& id);
 void drop_old_revisions(StackHistory& history);

@@ -122,6 +122,7 @@ void fields(A& a, Command& c) {
   if (has_plan || !c.transition) a.opt("transition", c.transition);
   a.opt("observed", c.stack_observations);
   a.opt("queue", c.queue_change);
+  a.opt("homes", c.home_changes);
 }
 
 std::string encode(const Command& command) { return encode_json(command); }

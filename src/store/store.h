@@ -41,9 +41,13 @@ struct Command {
   std::optional<DeploymentTransition> transition;
   std::vector<StackObservation> stack_observations;
   std::optional<QueueChange> queue_change;
+  std::vector<HomeChange> home_changes;
   void put(Kind kind, Object object, std::optional<uint64_t> base_version = std::nullopt);
   void remove(Kind kind, std::string id);
-  bool empty() const { return changes.empty() && !transition && stack_observations.empty() && !queue_change; }
+  bool empty() const {
+    return changes.empty() && !transition && stack_observations.empty() && !queue_change &&
+           home_changes.empty();
+  }
 };
 std::string encode(const Command& command);
 Result<Command> decode_command(const std::string& bytes);

@@ -18,6 +18,7 @@ struct CreateBody {
   HostConfig host;
   std::map<std::string, std::optional<Endpoint>> endpoints;
   std::string mac_address;
+  std::string image_id;  // A deployment keeps an image whose tag has moved.
 };
 template <class A>
 void fields(A& a, CreateBody& b) {
@@ -26,6 +27,7 @@ void fields(A& a, CreateBody& b) {
   a("HostConfig", b.host);
   a("NetworkingConfig", networking);
   a("MacAddress", b.mac_address);
+  a("PanalImageID", b.image_id);
 }
 
 // Moves the container-wide MAC address, which clients before API 1.44 send, to the endpoint of the primary
@@ -186,7 +188,7 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
   std::optional<ImagePlatform> requested;
   if (!platform.empty()) {
     CO_TRY(requested, parse_platform(platform));
-    if (const auto image = deps.images.resolve(request.config.image);
+    if (const auto image = deps.images.resolve(request.image_id.empty() ? request.config.image : request.image_id);
         image && !deps.images.catalog().select_platform(*image, *requested))
       co_return fail(Code::kNotFound, "image with reference " + request.config.image +
                                           " was found but does not provide the specified platform (" +
@@ -218,7 +220,7 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
   CO_TRY(const auto created,
          co_await deps.containers.create(call.request().param("name"), std::move(request.config),
                                          std::move(request.host), std::move(endpoints),
-                                         ContainerOrigin::kUser, requested));
+                                         ContainerOrigin::kUser, requested, request.image_id));
   // A route to another server does not wait for the container's start.
   if (const auto live = deps.containers.find(created.id);
       live && !route_field_values((*live)->record.config.labels, "server=").empty())

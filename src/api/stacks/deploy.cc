@@ -6,6 +6,7 @@
 #include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/cluster/secret_request.h"
+#include "api/stacks/home_plan.h"
 #include "api/stacks/turn.h"
 #include "base/json_path.h"
 
@@ -36,6 +37,7 @@ Task<Result<StartedDeployment>> deploy_stack(SwarmWriter& writer, std::string st
                                              const DeployRequest& request) {
   CO_TRY(DeploymentStart start, co_await check_turn(writer, stack, request.ticket, request.predecessor));
   start.mode = request.is_atomic ? DeploymentMode::kAtomic : DeploymentMode::kPlain;
+  CO_TRY(start.project, make_project_start(writer, stack, request));
   CO_TRY(PlannedDeployment planned, co_await plan_deployment(writer, stack, request));
   CO_TRYV(co_await claim_turn(writer, stack, start));
   const Result<> sent = co_await send_to_leader(writer, stack, start.id, request, planned);
@@ -81,6 +83,7 @@ Task<Result<>> handle_stack_deploy(ApiDeps& deps, Call& call) {
 
   SwarmWriter writer(deps, manager, call.user, api_minor_version(call.request()));
   if (is_dry_run) {
+    CO_TRYV(make_project_start(writer, stack, request));
     CO_TRY(const PlannedDeployment planned, co_await preview_deployment(writer, stack, request));
     co_return co_await call.reply_json(200, JsonObject{{"Results", step_results_json(planned.results)}});
   }

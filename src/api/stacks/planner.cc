@@ -4,6 +4,7 @@
 
 #include "access/service_policy.h"
 #include "api/cluster/spec_view.h"
+#include "api/stacks/home_plan.h"
 #include "api/stacks/plan_view.h"
 #include "api/stacks/turn.h"
 #include "base/json_path.h"
@@ -38,7 +39,8 @@ class DeploymentPlanner {
           results_[i] = fail(checked.error());
     const bool prunes_last = request_.is_atomic || (request_.is_awaited && are_results_supported_);
     for (const auto& [index, service] : removals_) {
-      const bool goes_first = !prunes_last || is_displaced(actual(), trial_.store(), plan_, service.spec);
+      const bool goes_first = !prunes_last || is_displaced(actual(), trial_.store(), plan_, service.spec) ||
+                              is_displaced_by_home(request_, service.spec);
       (goes_first ? plan_.displaced : plan_.pruned).push_back(service.meta.id);
       (*results_[index])["First"] = goes_first;
       (*results_[index])["Name"] = service.spec.name;
@@ -89,6 +91,7 @@ class DeploymentPlanner {
         plan_.judged.push_back(name);
       }
     }
+    if (has_home(request_)) plan_.home = {request_.project->release, request_.project->steps};
     return PlannedDeployment{std::move(plan_), std::move(results_), std::move(services_)};
   }
 
@@ -120,7 +123,7 @@ class DeploymentPlanner {
   }
 
   Result<> check_dependency(const StepDependency& dependency) const {
-    if (rejected_.contains(dependency.service)) return {};
+    if (rejected_.contains(dependency.service) || is_at_home(request_, stack_, dependency.service)) return {};
     TRY(const Service* service, find_own_service(dependency.service));
     return dependency.must_complete ? check_can_complete(service->spec) : Result<>{};
   }
@@ -203,6 +206,7 @@ Result<> check_deploy_request(const std::string& stack, const DeployRequest& req
   TRYV(check_step_count(request.steps.size() + request.verified.size()));
   TRYV(check_stack_name(stack));
   TRYV(check_deployment_timeout(request.timeout_seconds));
+  TRYV(check_project_request(request));
   size_t dependency_count = 0;
   for (const RequestedStep& step : request.steps) {
     dependency_count +=

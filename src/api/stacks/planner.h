@@ -2,8 +2,24 @@
 // the store, and changes nothing.
 #pragma once
 #include "api/stacks/preview.h"
+#include "model/stack_json.h"
 
 namespace panal::stacks {
+
+// What `panal deploy` adds to a deployment. Without a node, the project has only swarm services.
+struct ProjectRequest {
+  std::string node_id = {};
+  HomeRelease release = {};
+  std::optional<HomeRelease> present = {};  // as in ProjectStart
+  std::vector<HomeStep> steps = {};         // Their positions count only the steps that write a service.
+};
+template <class A>
+void fields(A& a, ProjectRequest& request) {
+  a("NodeID", request.node_id);
+  a("Release", request.release);
+  a("Present", request.present);
+  a("Steps", request.steps);
+}
 
 struct DeployRequest {
   std::vector<RequestedStep> steps;
@@ -15,6 +31,7 @@ struct DeployRequest {
   bool ignores_ports = false;
   uint64_t timeout_seconds = 0;
   std::vector<std::string> verified;  // the names of further services to judge
+  std::optional<ProjectRequest> project;
 };
 template <class A>
 void fields(A& a, DeployRequest& request) {
@@ -26,6 +43,7 @@ void fields(A& a, DeployRequest& request) {
   a("IgnorePorts", request.ignores_ports);
   a("Timeout", request.timeout_seconds);
   a("Verify", request.verified);
+  a("Project", request.project);
 }
 // Checks the limits, which need no store.
 Result<> check_deploy_request(const std::string& stack, const DeployRequest& request);

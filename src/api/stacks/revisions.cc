@@ -2,10 +2,12 @@
 
 #include "api/access/gate.h"
 #include "api/stacks/deployment_view.h"
+#include "api/stacks/home_view.h"
 #include "api/stacks/plan_view.h"
 #include "base/text.h"
 #include "model/stack_json.h"
 #include "store/stack_revisions.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/rollback.h"
 
 namespace panal::stacks {
@@ -24,11 +26,13 @@ static JsonObject revision_json(const StackHistory& history, const Revision& rev
     if (recorded.first_revision == revision.number ||
         (recorded.last_revision != 0 && recorded.last_revision + 1 == revision.number))
       changed.insert(recorded.spec.name);
+  for (const std::string& service : find_changes_at_home(history, revision.number - 1, revision.number))
+    changed.insert(scope_home_service(history, service));
   if (changed.empty()) changed = find_changed_versions(history, revision.number - 1, revision.number);
   return {{"Number", revision.number},         {"Time", rfc3339(revision.time)},
           {"Cause", name_of(revision.cause)},  {"User", revision.user},
           {"Restored", revision.restored},     {"Failed", has_revision_failed(history, revision)},
-          {"Deployment", revision.deployment}, {"Services", history.specs_of(revision.number).size()},
+          {"Deployment", revision.deployment}, {"Services", history.count_services(revision.number)},
           {"Changed", json_array(changed)}};
 }
 
@@ -51,6 +55,7 @@ static JsonObject differences_json(const StackHistory& history, uint64_t a, uint
     if (!others.contains(name) || !is_same_in_history(recorded->spec, others.at(name)->spec))
       services.emplace_back(name);
   return {{"Services", services},
+          {"AtHome", describe_home_changes(history, a, b)},
           {"Content", json_array(find_changed_versions(history, std::min(a, b), std::max(a, b)))}};
 }
 

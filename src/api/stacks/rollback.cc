@@ -5,6 +5,7 @@
 #include "access/earlier_specs.h"
 #include "api/access/user_directory.h"
 #include "api/cluster/service_image.h"
+#include "api/stacks/home_view.h"
 #include "api/stacks/plan_view.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/turn.h"
@@ -152,7 +153,9 @@ class RollbackWriter {
     std::vector<std::string> warnings;
     CO_TRY(Command command, roll_back_stack(trial.context(), stack_, rollback_, &warnings));
     CO_TRY(command, trial.sign(std::move(command)));
-    has_changes_ = !command.changes.empty();
+    // The containers at home may differ from any revision.
+    has_changes_ = !command.changes.empty() || history_.home;
+    if (history_.home) CO_TRYV(check_may_change_home(writer_, *history_.home));
     CO_TRY(JsonArray services, co_await check_rollback(trial, command));
     for (std::string& warning : find_unpinned_image_warnings(command)) warnings.push_back(std::move(warning));
     co_await add_removed_volume_warnings(trial, command, warnings);
@@ -165,6 +168,7 @@ class RollbackWriter {
                          {"IsDeployment", check_results_supported(writer_.store()).has_value()},
                          {"Services", std::move(services)},
                          {"Content", std::move(content)},
+                         {"AtHome", describe_home_changes(history_, history_.latest(), rollback_.revision)},
                          {"Warnings", json_array(warnings)}};
   }
 

@@ -74,9 +74,10 @@ class Containers {
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints,
                                     ContainerOrigin origin = ContainerOrigin::kUser,
-                                    std::optional<ImagePlatform> platform = std::nullopt) {
+                                    std::optional<ImagePlatform> platform = std::nullopt,
+                                    std::string image_id = {}) {
     return creator_.create(std::move(name), std::move(config), std::move(host), std::move(endpoints), origin,
-                           std::move(platform));
+                           std::move(platform), std::move(image_id));
   }
   Task<Result<>> import(Container c) { return creator_.import(std::move(c)); }
 

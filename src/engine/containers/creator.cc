@@ -37,7 +37,7 @@ static void use_image(Container& c, const NamedImage& named) {
 static Result<> apply_image(const ImageCatalog& catalog, Container& c,
                             const std::optional<ImagePlatform>& platform) {
   TRYV(check_image_specified(c.config));
-  const std::string& reference = c.config.image;
+  const std::string reference = c.image_id.empty() ? c.config.image : c.image_id;
   // A task's image is also found by its digest alone, because the tag may have moved to another image.
   TRY(NamedImage named, c.managed_by_swarm ? catalog.resolve_content(reference) : catalog.resolve(reference));
   if (platform) named = catalog.select_platform(named, *platform).value_or(named);
@@ -97,9 +97,11 @@ static void choose_hostname(HostFiles& files, Container& c) {
 Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerConfig config, HostConfig host,
                                                     std::map<std::string, Endpoint> endpoints,
                                                     ContainerOrigin origin,
-                                                    std::optional<ImagePlatform> platform) {
+                                                    std::optional<ImagePlatform> platform,
+                                                    std::string image_id) {
   Records& records = deps_.records;
   Container c;
+  c.image_id = std::move(image_id);
   c.name = name.starts_with('/') ? name.substr(1) : name;
   c.config = std::move(config);
   c.host = std::move(host);

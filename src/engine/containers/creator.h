@@ -31,10 +31,11 @@ class ContainerCreator {
   ContainerCreator(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // An empty name selects a random one. Returns once the record would survive a power loss, if it has to.
-  // `platform` selects the variant of a multi-platform image.
+  // `platform` selects the variant of a multi-platform image. With an `image_id`, the image's name in
+  // `config` is only shown.
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints, ContainerOrigin origin,
-                                    std::optional<ImagePlatform> platform);
+                                    std::optional<ImagePlatform> platform, std::string image_id);
   // Stores a stopped container from Docker with its ID, state and complete configuration. The containers that
   // it refers to need not exist yet.
   Task<Result<>> import(Container c);

@@ -217,6 +217,10 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
   if (parse_release(version) < kRelease18 &&
       std::ranges::any_of(std::views::values(store.services), is_run_withheld))
     return unsupported_error(hostname, version, "one-time commands that a rollback has restored");
+  if (parse_release(version) < kRelease19 &&
+      std::ranges::any_of(std::views::values(store.stacks),
+                          [](const StackHistory& history) { return history.home.has_value(); }))
+    return unsupported_error(hostname, version, "projects with a home");
   if (parse_release(version) < kRelease15 && store.cluster.floating_address)
     return unsupported_error(hostname, version, kFloatingAddressFeature);
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())

@@ -9,6 +9,7 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/undo.h"
 
 namespace panal::stacks {
@@ -61,6 +62,7 @@ Command begin_deployment(const Context& context, const std::string& stack, const
       move_deployment(context, stack, {.id = start.id, .mode = start.mode}, DeploymentState::kSending);
   command.transition->predecessor = start.predecessor;
   command.transition->plan.restored_revision = start.restored_revision;
+  command.transition->project = start.project;
   if (check_results_supported(context.store)) command.transition->result = DeploymentResult::kOpen;
   return command;
 }
@@ -89,17 +91,18 @@ Result<Command> cancel_deployment(const Context& context, const std::string& sta
     command.transition->failure = {std::move(reason)};
     return command;
   }
-  if (deployment.undo && deployment.pending_steps().empty()) {
+  const bool is_home_restored = !deployment.current_plan().home || deployment.home.find_run(HomeAction::kRestore);
+  if (deployment.undo && deployment.pending_steps().empty() && is_home_restored) {
     Command command = move_deployment(context, stack, deployment, DeploymentState::kRolledBack);
     command.author.restored_revision = deployment.undo->restored_revision;
     command.transition->result = DeploymentResult::kFailed;
     command.transition->undo_error = "they were not verified, because " + reason;
     return command;
   }
-  if (const Service* job = find_running_job(context.store, context.store.stacks.at(stack), context.now);
-      job && deployment.is_atomic() && jobs == RunningJobs::kSpare)
+  if (const std::string job = name_running_job(context.store, context.store.stacks.at(stack), context.now);
+      !job.empty() && deployment.is_atomic() && jobs == RunningJobs::kSpare)
     return fail(Code::kConflict,
-                "the job " + job->spec.name +
+                "the job " + job +
                     " is running, and a rollback may interrupt it: wait for it, or add --force");
   Command command = fail_deployment(context, stack, deployment, {std::move(reason)});
   command.transition->stops_jobs = jobs == RunningJobs::kStop;

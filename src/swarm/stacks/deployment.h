@@ -24,6 +24,7 @@ struct DeploymentStart {
   DeploymentMode mode = DeploymentMode::kPlain;
   std::string predecessor = {};
   std::optional<uint64_t> restored_revision = {};  // set for a rollback, whose mode is kPlain
+  std::optional<ProjectStart> project = {};
 };
 // The command has no effect unless `predecessor` is still the last deployment, and check_stack_is_idle()
 // passes. check_is_sending() shows the result.

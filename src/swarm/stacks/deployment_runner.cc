@@ -55,7 +55,7 @@ Command DeploymentRunner::next_command(const Context& context, const LeaderFacts
     const StackHistory& history = context.store.stacks.at(stack);
     for (const StackDeployment& deployment : history.deployments) {
       if (!deployment.is_open() || (!is_periodic && !is_urgent(deployment))) continue;
-      Turn turn = take_turn({context, facts, history, deployment, authorize_, term_start_});
+      Turn turn = take_turn({context, facts, history, deployment, authorize_, poll_home_, term_start_});
       if (!turn.command.empty()) return std::move(turn.command);
       if (is_urgent(deployment)) check_at(context.now + kAwaitedInterval);
       if (turn.next_check) check_at(*turn.next_check);

@@ -4,6 +4,7 @@
 //
 // All that it knows about a deployment is in the store, so a new leader continues where the last one stopped.
 #pragma once
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/steps.h"
 #include "swarm/verdict/service_ports.h"
 
@@ -11,8 +12,8 @@ namespace panal::stacks {
 
 class DeploymentRunner {
  public:
-  DeploymentRunner(AuthorizeCommand authorize, WallTime term_start)
-      : authorize_(std::move(authorize)), term_start_(term_start) {}
+  DeploymentRunner(AuthorizeCommand authorize, WallTime term_start, PollHome poll_home = nullptr)
+      : authorize_(std::move(authorize)), poll_home_(std::move(poll_home)), term_start_(term_start) {}
 
   // Returns the next write, or an empty command. The planner must have nothing left to do.
   Command next_command(const Context& context, const LeaderFacts& facts);
@@ -24,6 +25,7 @@ class DeploymentRunner {
   void check_at(WallTime time) { next_check_ = std::min(next_check_.value_or(time), time); }
 
   const AuthorizeCommand authorize_;
+  const PollHome poll_home_;
   WallTime term_start_;
   WallTime last_periodic_check_, last_full_observation_;
   std::optional<WallTime> next_check_;

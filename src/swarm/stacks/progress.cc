@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "swarm/stacks/home_judge.h"
 #include "swarm/stacks/result.h"
 #include "swarm/stacks/steps.h"
 
@@ -26,6 +27,15 @@ std::map<std::string, ServiceProgress> describe_progress(const Store& store, con
   std::map<std::string, ServiceProgress> progress;
   for (const DeploymentStep& step : deployment.pending_steps())
     progress[step.service.spec.name] = {describe_pending_step(store, history.meta.id, step), true};
+  if (const std::optional<HomePlan>& home = deployment.current_plan().home)
+    for (const HomeStep& step : home->steps)
+      for (const std::string& service : step.services)
+        progress[scope_home_service(history, service)] = {"queued", true};
+  for (const auto& [service, verdict] : deployment.home.verdicts) {
+    const std::string name = scope_home_service(history, service);
+    const Judgment judgment = to_judgment(name, verdict, Goal::kStart);
+    progress[name] = {judgment.status, !judgment.is_verified()};
+  }
   // As in a term that has just begun, no deadline applies.
   DeploymentJudge judge(store, history, deployment, read_reports, now, /*term_start=*/now);
   for (const std::string& name : judge.written_services()) {

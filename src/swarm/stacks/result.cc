@@ -7,9 +7,11 @@
 
 #include "base/check.h"
 #include "model/cluster_state.h"
+#include "store/stack_revisions.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/spec/restart_policy.h"
 #include "swarm/stacks/going_back.h"
+#include "swarm/stacks/home_judge.h"
 #include "swarm/stacks/task_progress.h"
 #include "swarm/verdict/release_evidence.h"
 
@@ -28,6 +30,8 @@ struct DeploymentJudge::Member {
   Role role = Role::kChanged;
   Judgment judgment = {};
   const Service* service = nullptr;
+  const HomeService* at_home = nullptr;
+  bool may_return = false;  // to the version that a rollback or an undo has replaced
 };
 
 static Judgment make_failure(const std::string& service, std::string message) {
@@ -165,6 +169,12 @@ Judgment DeploymentJudge::judge_member(const Service& service, std::optional<Goa
 
 Judgment DeploymentJudge::judge_dependency(const StepDependency& dependency) {
   const std::string& name = dependency.service;
+  if (const HomeService* at_home = plan_.home ? find_home_service(history_, name) : nullptr) {
+    const auto found = deployment_.home.verdicts.find(at_home->name);
+    const HomeVerdict verdict = found == deployment_.home.verdicts.end() ? HomeVerdict() : found->second;
+    return with_deadlines(to_judgment(name, verdict, dependency.must_complete ? Goal::kFinish : Goal::kStart),
+                          name);
+  }
   const Service* service = find_stack_service(store_, history_.meta.id, name);
   if (!service) return make_failure(name, "service " + name + ": another request has removed it");
   if (is_rolled_back(*service))
@@ -196,9 +206,69 @@ static std::map<std::string, bool> find_content_users(const Store& store, const 
   return users;
 }
 
+static PriorService::Condition find_prior_condition(const StackDeployment& deployment,
+                                                    const std::string& service) {
+  const auto found = deployment.home.prior->find(service);
+  return found == deployment.home.prior->end() ? PriorService::Condition::kStopped : found->second.condition;
+}
+
+// A one-time command counts as changed, because it runs again.
+void DeploymentJudge::add_home_members(std::vector<Member>& members) {
+  using enum Member::Role;
+  using Condition = PriorService::Condition;
+  const RecordedHome *current = history_.current_home(), *newer = find_newer_home(history_, deployment_);
+  if (!plan_.home || !current) return;
+  const std::set<std::string> changed = find_changes_at_home(
+      history_, newer ? newer->last_revision : deployment_.base_revision, history_.latest());
+  for (const auto& [service, verdict] : deployment_.home.verdicts) {
+    const HomeService* at_home = current->release.find(service);
+    if (!at_home) continue;
+    const std::string name = scope_home_service(history_, service);
+    const Condition prior = find_prior_condition(deployment_, service);
+    const Member::Role role = changed.contains(service) || prior == Condition::kFinished ? kChanged
+                              : prior == Condition::kDown                                ? kAlreadyDown
+                                                                                         : kUnchanged;
+    const HomeService* replaced = newer && changed.contains(service) ? newer->release.find(service) : nullptr;
+    const bool had_failed = deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
+    members.push_back({.name = name,
+                       .role = role,
+                       .judgment = with_deadlines(to_judgment(name, verdict), name),
+                       .at_home = at_home,
+                       .may_return = replaced && replaced->has_writable_mount && !had_failed &&
+                                     !verdict.containers.empty()});
+  }
+}
+
+// The rule of succeed() for the containers at home.
+std::optional<Decision> DeploymentJudge::check_exits_at_home(std::vector<std::string>& warnings) const {
+  using Condition = PriorService::Condition;
+  if (!plan_.home) return std::nullopt;
+  const RecordedHome& current = *history_.current_home();
+  const std::vector<std::string> obsolete = find_obsolete_at_home(history_, deployment_);
+  const auto server = std::ranges::find_if(obsolete, [this](const std::string& name) {
+    return find_prior_condition(deployment_, name) == Condition::kRunning &&
+           !find_stack_service(store_, history_.meta.id, scope_home_service(history_, name));
+  });
+  for (const auto& [service, verdict] : deployment_.home.verdicts) {
+    if (verdict.state != HomeState::kFinished || is_one_time_at_home(current, *current.release.find(service)))
+      continue;
+    const std::string name = scope_home_service(history_, service);
+    if (server != obsolete.end() && !deployment_.home.prior->contains(service))
+      return Decision{DeploymentResult::kFailed,
+                      {fmt::format("service {}: its container has exited with code 0, but it may replace {}: if "
+                                   "it is a one-time command, stop that service first",
+                                   name, scope_home_service(history_, *server)),
+                       name},
+                      /*calls_for_undo=*/true};
+    warnings.push_back("service " + name + " is not running: its container has exited with code 0");
+  }
+  return std::nullopt;
+}
+
 std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
   using enum Member::Role;
   std::vector<Member> members;
+  add_home_members(members);
   const std::vector<std::string> names = written_services();
   for (const std::string& name : names) {
     const Service* service = find_stack_service(store_, history_.meta.id, name);
@@ -217,6 +287,7 @@ std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
                                              : kUnchanged;
       member.judgment = judge_member(*service);
       member.service = service;
+      member.may_return = plan_.restored_revision && find_newer_version(history_, deployment_, name);
     }
   }
   if (plan_.restored_revision || !deployment_.pending_steps().empty()) return members;
@@ -311,6 +382,7 @@ static bool may_be_running_command(const Store& store, const Service& service) {
 Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
   CHECK(std::ranges::all_of(members, &Judgment::is_verified, &Member::judgment));
   Decision decision{DeploymentResult::kSucceeded};
+  if (std::optional<Decision> failed = check_exits_at_home(decision.warnings)) return *failed;
   const auto settled = history_.specs_of(find_settled_revision(history_, deployment_));
   for (const Member& member : members) {
     const Service* service = find_stack_service(store_, history_.meta.id, member.name);
@@ -360,17 +432,22 @@ Decision DeploymentJudge::decide_going_back(const std::vector<Member>& members) 
     const bool is_own = member.role == Member::Role::kChanged || member.role == Member::Role::kUnchanged;
     if (!is_own && !deployment_.undo) return {DeploymentResult::kSuperseded, member.judgment.failure};
     if (!is_own) continue;
-    const bool may_return = !has_timed_out() && find_newer_version(history_, deployment_, member.name);
+    const bool may_return = !has_timed_out() && member.may_return;
     if (may_return && member.judgment.is_open()) return {DeploymentResult::kOpen};
     is_open |= member.judgment.is_open();
     if (!member.judgment.has_failed() || (member.role == Member::Role::kUnchanged && are_changes_open))
       continue;
-    if (may_return) decision.returning.push_back(member.name);
+    if (may_return && member.at_home) decision.returning_at_home.push_back(member.at_home->name);
+    if (may_return && !member.at_home) decision.returning.push_back(member.name);
     if (may_return || !failed) failed = &member;
   }
-  if (!failed) return is_open ? Decision{DeploymentResult::kOpen} : decision;
+  const HomeRun* restoration = deployment_.home.find_run(HomeAction::kRestore);
+  const std::string error = restoration ? restoration->error : "";
+  if (!failed && (is_open || error.empty())) return is_open ? Decision{DeploymentResult::kOpen} : decision;
   decision.result = DeploymentResult::kFailed;
-  decision.failure = failed->judgment.failure;
+  if (failed) decision.failure = failed->judgment.failure;
+  // After an error, the services that have not started are not the cause.
+  if (!error.empty()) decision.failure.message = error;
   return decision;
 }
 
@@ -392,6 +469,8 @@ Decision DeploymentJudge::decide_result() {
     return {deployment_.state == DeploymentState::kSucceeded ? DeploymentResult::kSucceeded
                                                              : DeploymentResult::kFailed};
   CHECK(deployment_.pending_steps().empty());
+  // The home prunes only after a success, which can then no longer be undone.
+  if (!deployment_.undo && deployment_.home.find_run(HomeAction::kPrune)) return {DeploymentResult::kSucceeded};
   const std::vector<Member> members = judge_members();
   const Decision decision = plan_.restored_revision ? decide_going_back(members) : decide_forward(members);
   CHECK(!decision.calls_for_undo ||

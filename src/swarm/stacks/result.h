@@ -20,6 +20,7 @@ struct Decision {
   bool calls_for_undo = false;
   std::vector<std::string> returning = {};  // the services that return to their newer versions
   std::vector<std::string> warnings = {};
+  std::vector<std::string> returning_at_home = {};  // by their names in the file
 };
 
 // Judges one deployment in one state of the store.
@@ -53,6 +54,8 @@ class DeploymentJudge {
   bool is_changed(const std::string& name) const;
   bool is_replaced(const Service& service) const;
   std::vector<Member> judge_members();
+  void add_home_members(std::vector<Member>& members);
+  std::optional<Decision> check_exits_at_home(std::vector<std::string>& warnings) const;
   Decision decide_forward(const std::vector<Member>& members) const;
   Decision decide_going_back(const std::vector<Member>& members) const;
   Decision decide_stopped();

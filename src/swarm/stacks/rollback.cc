@@ -48,8 +48,13 @@ Result<Rollback> choose_rollback(const StackHistory& history, std::optional<uint
   if (!requested && number == 0)
     return fail(Code::kConflict, "stack " + stack + " has no earlier revision that has not failed");
   TRYV(find_revision(history, number));
-  if (history.specs_of(number).empty())
+  if (history.count_services(number) == 0)
     return fail(Code::kConflict, fmt::format("revision {} of stack {} has no services", number, stack));
+  if (const RecordedHome* at_home = history.home_of(number);
+      at_home && !at_home->release.services.empty() && !history.home)
+    return fail(Code::kConflict, fmt::format("the containers of revision {} were removed from their node: "
+                                             "deploy its Compose file again",
+                                             number));
   return Rollback{.revision = number, .keeps_rotations = !requested};
 }
 
@@ -108,6 +113,7 @@ Result<DeploymentPlan> plan_rollback(const Context& context, const std::string& 
       plan_going_back(context, history, make_rollback_target(context.store, history, rollback, nullptr),
                       awaited == Awaited::kYes ? Removals::kLast : Removals::kFirst));
   plan.is_awaited = awaited == Awaited::kYes;
+  if (history.home) plan.home.emplace();
   return plan;
 }
 

@@ -7,6 +7,7 @@
 #include "model/exclusive_resources.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/going_back.h"
+#include "swarm/stacks/home_turn.h"
 #include "swarm/stacks/result.h"
 #include "swarm/stacks/task_progress.h"
 #include "swarm/stacks/undo.h"
@@ -32,9 +33,11 @@ class TurnTaker {
         plan_(deployment_.current_plan()),
         judge_(
             store_, history_, deployment_, [this](const Service& service) { return reports_of(service); },
-            context_.now, input.term_start) {}
+            context_.now, input.term_start),
+        home_(input, judge_) {}
 
   Turn take() && {
+    if (std::optional<Command> observed = home_.observe()) return {std::move(*observed)};
     if (deployment_.state == DeploymentState::kFailed && !deployment_.undo)
       return {begin_undo(context_, history_, input_.authorize)};
     const bool is_sending = deployment_.state == DeploymentState::kSending;
@@ -145,11 +148,24 @@ class TurnTaker {
     return true;
   }
 
+  // Returns whether the home has to wait. A removed service may hold ports or data that it needs.
+  Outcome<bool> has_departing_task() {
+    for (const ClusterTask* task : find_departing_tasks(store_)) {
+      if (stack_of(task->service_labels) != stack_) continue;
+      TRYV(wait(task->service_name,
+                is_in_stop_grace(*task, context_.now) ? Awaiting::kProgress : Awaiting::kRecovery,
+                "it was removed, but a task has not stopped"));
+      return true;
+    }
+    return false;
+  }
+
   // ---- A new release
 
-  Outcome<bool> are_dependencies_met(const DeploymentStep& step, std::vector<std::string>& warnings) {
+  Outcome<bool> are_dependencies_met(const std::vector<StepDependency>& dependencies,
+                                     std::vector<std::string>& warnings) {
     bool are_met = true;
-    for (const StepDependency& dependency : step.dependencies) {
+    for (const StepDependency& dependency : dependencies) {
       if (dependency.is_order_only) continue;
       const Judgment judgment = judge_.judge_dependency(dependency);
       if (judgment.has_failed() && !dependency.is_optional) return std::unexpected(judgment.failure);
@@ -173,7 +189,7 @@ class TurnTaker {
     const ServiceSpec& spec = step.service.spec;
     if (deployment_.is_atomic() && !step.dependencies.empty())
       if (auto failure = judge_.find_early_failure()) return std::unexpected(std::move(*failure));
-    TRY(const bool are_met, are_dependencies_met(step, warnings));
+    TRY(const bool are_met, are_dependencies_met(step.dependencies, warnings));
     if (!are_met || (current && awaits_first_report(*current))) return false;
     if (!current && deployment_.edits.contains(spec.name))
       return blame(spec.name, "another request has removed it");
@@ -196,8 +212,28 @@ class TurnTaker {
     return true;
   }
 
+  // The services that it displaces go before the first step that starts containers.
+  Outcome<Command> take_home_step(const HomeStep& step, const std::vector<std::string>& displaced) {
+    if (auto failure = judge_.find_early_failure()) return std::unexpected(std::move(*failure));
+    std::vector<std::string> warnings;
+    TRY(const bool are_met, are_dependencies_met(step.dependencies, warnings));
+    if (!are_met) return Command();
+    if (!displaced.empty() && !step.services.empty()) return remove(displaced, deployment_.state);
+    TRY(const bool must_wait, has_departing_task());
+    if (must_wait) return Command();
+    return home_.begin({HomeAction::kDeploy, step.services, find_obsolete_at_home(history_, deployment_)},
+                       std::move(warnings));
+  }
+
   Outcome<Command> go_forward() {
     const std::vector<std::string> displaced = still_present(plan_.displaced);
+    if (plan_.home) {
+      if (home_.is_awaited()) return home_.wait();
+      if (auto failure = home_.find_failure()) return std::unexpected(std::move(*failure));
+      if (const HomeStep* step = find_next_home_step(deployment_);
+          step && step->position <= deployment_.applied_steps)
+        return take_home_step(*step, displaced);
+    }
     const bool has_steps = !deployment_.pending_steps().empty();
     if (!has_steps && displaced.empty()) return conclude();
     const DeploymentStep* step = has_steps ? &deployment_.pending_steps().front() : nullptr;
@@ -258,6 +294,12 @@ class TurnTaker {
         return revised;
     if (const auto displaced = still_present(plan_.displaced); !displaced.empty())
       return remove(displaced, deployment_.state);
+    if (plan_.home && !deployment_.home.find_run(HomeAction::kRestore)) {
+      if (!deployment_.home.prior) return home_.wait();
+      TRY(const bool must_wait, has_departing_task());
+      return must_wait ? Command() : home_.begin(make_restore_run(history_, deployment_));
+    }
+    if (plan_.home && home_.is_awaited()) return home_.wait();
     if (deployment_.pending_steps().empty()) return conclude();
     TRY(const size_t count, count_due_steps());
     if (count == 0) return Command();
@@ -285,11 +327,15 @@ class TurnTaker {
     const DeploymentState state = final_state(decision.result);
     const bool may_write = deployment_.is_active() || history_.is_latest_deployment(deployment_);
     const std::vector<std::string> pruned = still_present(plan_.pruned);
+    std::vector<std::string> returned = home_.list_returned_services();
+    Command command = move_to(state);
     if (!decision.returning.empty() && may_write) {
-      TRY(Command command,
-          sign(return_to_newer_versions(context_, history_, deployment_, decision.returning), state));
+      TRY(command, sign(return_to_newer_versions(context_, history_, deployment_, decision.returning), state));
+      returned.insert(returned.end(), decision.returning.begin(), decision.returning.end());
+    }
+    if (!returned.empty()) {
       decision.failure.message += "; the earlier version may be unable to read the newer one's data, so " +
-                                  join(decision.returning, ", ") + " has returned to the newer one";
+                                  join(returned, ", ") + " has returned to the newer one";
       return command;
     }
     if (pruned.empty() || decision.result == DeploymentResult::kOpen) return move_to(state);
@@ -303,8 +349,10 @@ class TurnTaker {
   Outcome<Command> conclude() {
     Decision decision = judge_.decide_result();
     if (decision.calls_for_undo) return std::unexpected(std::move(decision.failure));
-    const bool ends_turn = deployment_.is_active() && !deployment_.is_atomic();
+    // The home is observed only during the turn.
+    const bool ends_turn = deployment_.is_active() && !deployment_.is_atomic() && !plan_.home;
     if (decision.result == DeploymentResult::kOpen && !ends_turn) return Command();
+    if (std::optional<Command> last_run = home_.finish(decision)) return std::move(*last_run);
 
     Outcome<Command> command = make_last_write(decision);
     if (!command) {
@@ -333,6 +381,7 @@ class TurnTaker {
   const StackDeployment& deployment_;
   const DeploymentPlan& plan_;  // the current one
   DeploymentJudge judge_;
+  HomeTurn home_;
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Chooses the leader's next write for one deployment. This code does no I/O and keeps no state.
 #pragma once
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/steps.h"
 #include "swarm/verdict/service_ports.h"
 
@@ -11,6 +12,7 @@ struct TurnInput {
   const StackHistory& history;
   const StackDeployment& deployment;  // It is open.
   const AuthorizeCommand& authorize;
+  const PollHome& poll_home;
   WallTime term_start;
 };
 

@@ -10,6 +10,7 @@
 #include "swarm/spec/policies.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/going_back.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/judge.h"
 #include "swarm/stacks/undo_target.h"
 #include "swarm/verdict/release_evidence.h"
@@ -179,12 +180,15 @@ class DeploymentUndo {
     TRY(Command command, restore(target));
     std::vector<std::string> warnings = warnings_;
     std::ranges::move(find_unpinned_image_warnings(command), std::back_inserter(warnings));
-    if (target.specs.empty() || deployment_.result == DeploymentResult::kNone) {
+    const bool has_changed_home = !deployment_.home.runs.empty();
+    const bool is_stack_empty = target.specs.empty() && !has_changed_home;
+    if (is_stack_empty || deployment_.result == DeploymentResult::kNone) {
       command.transition->state = DeploymentState::kRolledBack;
       command.transition->result = DeploymentResult::kRestored;
     } else {
       command = move_deployment(context_, history_.meta.id, deployment_, DeploymentState::kFailed);
       TRY(command.transition->undo, plan_undo(target));
+      if (has_changed_home) command.transition->undo->home.emplace();
     }
     command.transition->warnings = std::move(warnings);
     return command;
@@ -241,6 +245,11 @@ const Service* find_running_job(const Store& store, const StackHistory& history,
   return nullptr;
 }
 
+std::string name_running_job(const Store& store, const StackHistory& history, WallTime now) {
+  const Service* job = find_running_job(store, history, now);
+  return job ? job->spec.name : find_running_home_job(history, *history.active_deployment());
+}
+
 Command fail_undo(const Context& context, const StackHistory& history, const std::string& reason) {
   const StackDeployment& deployment = *history.active_deployment();
   Command command = move_deployment(context, history.meta.id, deployment, DeploymentState::kRollbackFailed);
@@ -277,7 +286,8 @@ Command begin_undo(const Context& context, const StackHistory& history, const Au
                    awaits_output ? kFailureLogTimeout : kFailureLogGrace))
     return {};
   DeploymentUndo undo(context, history, authorize);
-  if (deployment.stops_jobs || !find_running_job(context.store, history, context.now)) return undo.undo_all();
+  if (deployment.stops_jobs || name_running_job(context.store, history, context.now).empty())
+    return undo.undo_all();
   return deployment.has_plan() ? undo.undo_failed_service() : Command();
 }
 

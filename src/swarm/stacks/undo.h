@@ -6,6 +6,8 @@ namespace panal::stacks {
 
 // Returns a job of the active deployment that its undo could interrupt, or null.
 const Service* find_running_job(const Store& store, const StackHistory& history, WallTime now);
+// The same with the one-time commands at home. Returns an empty string if there is none.
+std::string name_running_job(const Store& store, const StackHistory& history, WallTime now);
 
 // Returns the write that stores the undo's plan, or an earlier one, or an empty command while it has to wait.
 Command begin_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize);

@@ -1,0 +1,138 @@
+#include "api/stacks/projects.h"
+
+#include "api/access/gate.h"
+#include "api/stacks/home_view.h"
+#include "api/stacks/revisions.h"
+#include "manager/home_poller.h"
+#include "store/stack_recorder.h"
+#include "swarm/stacks/rollback.h"
+
+namespace panal::stacks {
+
+static JsonObject project_json(const Store& store, const StackHistory& history) {
+  JsonObject out{{"Name", history.meta.id},
+                 {"Services", history.count_services(history.latest())},
+                 {"Swarm", history.is_swarm_project}};
+  if (!history.home) return out;
+  const Node* node = find_home_node(store, *history.home);
+  JsonArray services;
+  if (const RecordedHome* current = history.current_home())
+    for (const HomeService& service : current->release.services) services.emplace_back(service.name);
+  out["Home"] = JsonObject{{"NodeID", node ? node->meta.id : ""},
+                           {"Hostname", node ? node->description.hostname : history.home->hostname},
+                           {"Services", std::move(services)}};
+  return out;
+}
+
+static Task<Result<>> handle_list_projects(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const access::Rights rights = rights_of(deps, call.user);
+  JsonArray projects;
+  for (const auto& [name, history] : manager->store().stacks)
+    if (history.home && history.has_services() && (rights.sees_all_stacks() || rights.owns(name)))
+      projects.push_back(project_json(manager->store(), history));
+  co_return co_await call.reply_json(200, projects);
+}
+
+static Task<Result<>> handle_inspect_project(ApiDeps& deps, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRYV(check_projects_supported(manager->store()));
+  const StackHistory history = stack_history(manager->store(), call.arg());
+  JsonObject out = project_json(manager->store(), history);
+  const StackDeployment* last = history.find_deployment(history.last_deployment_id());
+  out["LastDeployment"] = history.last_deployment_id();
+  out["Settled"] = last && last->result == DeploymentResult::kSucceeded && history.queue.empty();
+  co_return co_await call.reply_json(200, out);
+}
+
+// The response has the values of variables, so a proxy that passes every GET request must not pass this one.
+static Task<Result<>> handle_read_home_release(ApiDeps& deps, Call& call) {
+  call.is_audited = false;
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  CO_TRY(const StackHistory history, find_stack_history(manager->store(), call.arg()));
+  uint64_t number = history.latest();
+  if (const std::string text = call.request().param("revision"); !text.empty()) {
+    CO_TRY(number, parse_revision(history, text));
+  }
+  const RecordedHome* recorded = history.home_of(number);
+  JsonArray origins;
+  for (const RecordedHome& kept : history.home_releases) origins.emplace_back(kept.release.origin);
+  co_return co_await call.reply_json(200, JsonObject{{"Release", to_json(recorded ? recorded->release : HomeRelease())},
+                                                     {"Containers", json_array(recorded ? recorded->containers
+                                                                                        : std::vector<std::string>())},
+                                                     {"Origins", std::move(origins)}});
+}
+
+static Task<Result<>> change_home(SwarmWriter& writer, std::string stack, HomeChange::Action action) {
+  CO_TRYV(co_await writer.propose([&](const Context& context) -> Result<Command> {
+    Command command;
+    command.time = context.now;
+    command.home_changes.push_back({stack, action});
+    return command;
+  }));
+  co_return Result<>{};
+}
+
+// A deployment that has not ended may still have containers of any earlier release.
+static HomeRequest make_removal_request(ApiDeps& deps, const Store& store, const StackHistory& history,
+                                        const Node& node) {
+  std::set<std::string> services;
+  for (const RecordedHome& recorded : history.home_releases)
+    for (const HomeService& service : recorded.release.services) services.insert(service.name);
+  const std::string id = deps.entropy.swarm_id();
+  return {.project = history.meta.id,
+          .node_id = node.meta.id,
+          .run = id,
+          .swarm_id = store.cluster.meta.id,
+          .index = store.index,
+          .order = HomeOrder{.project = history.meta.id,
+                             .deployment = id,
+                             .action = HomeAction::kPrune,
+                             .obsolete = {services.begin(), services.end()}}};
+}
+
+static Task<Result<>> remove_containers_at_home(SwarmWriter& writer, Call& call, Node node) {
+  ApiDeps& deps = writer.deps();
+  const Store& store = writer.store();
+  const HomeRequest request = make_removal_request(deps, store, stack_history(store, call.arg()), node);
+  const std::string address = find_home_address(store, node, deps.swarm.node_id());
+  const auto disconnected = call.cancel_on_disconnect();
+  while (!disconnected->is_cancelled()) {
+    CO_TRY(const HomeResponse response, co_await call_home(deps.swarm.transport(), address, request));
+    if (!response.result) continue;
+    co_return response.result->error.empty() ? Result<>{} : fail(Code::kInternal, response.result->error);
+  }
+  co_return fail(Code::kCancelled, "the client has gone");
+}
+
+static Task<Result<>> handle_remove_home(ApiDeps& deps, Call& call) {
+  const std::string& stack = call.arg();
+  CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
+  const std::optional<ProjectHome> home = stack_history(writer.store(), stack).home;
+  if (!home) co_return fail(Code::kNotFound, "stack " + stack + " has no home");
+  JsonArray warnings;
+  if (const Node* found = find_home_node(writer.store(), *home)) {
+    const Node node = *found;
+    if (auto permitted = check_may_change_home(writer, *home); !permitted) {
+      permitted.error().message += ": start it, or remove it first with \"panal node rm --force\"";
+      co_return permitted;
+    }
+    CO_TRYV(co_await change_home(writer, stack, HomeChange::Action::kInterrupt));
+    if (const Result<> removed = co_await remove_containers_at_home(writer, call, node); !removed)
+      co_return fail(wrap("node " + node.description.hostname, removed.error()));
+  } else {
+    warnings.emplace_back("node " + home->hostname +
+                          " is no longer in the swarm, so it keeps any containers of the project");
+  }
+  CO_TRYV(co_await change_home(writer, stack, HomeChange::Action::kForget));
+  co_return co_await call.reply_json(200, JsonObject{{"Warnings", std::move(warnings)}});
+}
+
+void add_project_routes(Api& api) {
+  api.route("GET", "/panal/projects", Access::kRead, handle_list_projects);
+  api.route("GET", "/panal/stacks/{}/project", {Access::kRead, Subject::kStack}, handle_inspect_project);
+  api.route("POST", "/panal/stacks/{}/home/release", Access::kAdmin, handle_read_home_release);
+  api.route("DELETE", "/panal/stacks/{}/home", Access::kAdmin, handle_remove_home);
+}
+
+}  // namespace panal::stacks

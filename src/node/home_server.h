@@ -1,0 +1,50 @@
+// Carries out the leader's orders for the projects whose home this node is, one at a time for each project. A
+// later order ends the one in progress. It forgets them all at a restart, and the leader then repeats its last.
+#pragma once
+#include "io/loop.h"
+#include "io/rpc/transport.h"
+#include "swarm/stacks/home_messages.h"
+
+namespace panal {
+
+class HomeServer {
+ public:
+  struct Deps {
+    Loop& loop;
+    Transport& transport;
+    std::function<std::string()> node_id;
+    // Fails if the node takes no order from that manager.
+    std::function<Result<>(const Peer&)> check_permitted;
+    // Returns soon after the token is cancelled.
+    std::function<Task<stacks::HomeResult>(stacks::HomeOrder, std::shared_ptr<CancelToken>)> carry_out;
+    std::function<std::vector<stacks::HomeContainer>(const std::string& project)> observe;
+  };
+  // Registers the RPC handler.
+  explicit HomeServer(Deps deps);
+
+  // Ends all orders without a result.
+  void stop();
+  Task<void> join() { co_await scope_.join(); }
+
+ private:
+  struct Run {
+    std::string name, swarm_id;
+    uint64_t index = 0;
+    MonoTime last_request = {};
+    std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
+    std::optional<stacks::HomeResult> result = {};
+    Event ended = {};
+  };
+
+  Task<Result<std::string>> on_request(Peer peer, std::string text);
+  Result<> accept(stacks::HomeRequest request);
+  Task<void> run_order(std::shared_ptr<Run> run, std::shared_ptr<Run> previous, stacks::HomeOrder order);
+  Task<void> end_when_abandoned(std::shared_ptr<Run> run);
+
+  const Deps deps_;
+  std::map<std::string, std::shared_ptr<Run>> runs_;  // the last one of each project
+  bool is_stopped_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,107 @@
+#include "swarm/stacks/home_turn.h"
+
+#include <fmt/core.h>
+
+#include "base/text.h"
+#include "swarm/stacks/deployment.h"
+#include "swarm/stacks/home_judge.h"
+
+namespace panal::stacks {
+
+Command HomeTurn::store_progress(HomeProgress progress) const {
+  Command command = move_deployment(input_.context, input_.history.meta.id, deployment_, deployment_.state);
+  command.transition->home = std::move(progress);
+  return command;
+}
+
+// A change of a verdict is no progress, so only the end of a run moves the deadline.
+std::optional<Command> HomeTurn::observe() {
+  const StackHistory& history = input_.history;
+  if (!deployment_.is_active() || !deployment_.current_plan().home) return std::nullopt;
+  const Store& store = input_.context.store;
+  const Node* node = find_home_node(store, *history.home);
+  has_left_swarm_ = !node;
+  const Result<HomeResponse> absence = fail(Code::kNotFound, "it is no longer in the swarm");
+  const std::string key = fmt::format("{}/{}/{}", deployment_.id, deployment_.home.runs.size(), is_awaited());
+  const Result<HomeResponse>* response =
+      node ? input_.poll_home(*node, history.meta.id, key,
+                              [&] { return make_home_request(store, history, deployment_, *node); })
+           : &absence;
+  if (!response) return Command();
+  if (!*response) error_ = response->error();
+
+  HomeProgress progress = observe_home(history, deployment_, *response, input_.context.now);
+  if (progress == deployment_.home) return std::nullopt;
+  const bool has_run_ended = deployment_.home.open_run() && !progress.open_run();
+  const bool is_restored = has_run_ended && progress.runs.back().action == HomeAction::kRestore;
+  Command command = store_progress(std::move(progress));
+  if (has_run_ended) command.transition->deadline = input_.context.now + kProgressTimeout;
+  if (is_restored && deployment_.undo && !(*response)->result->output.empty())
+    command.transition->failure.output = (*response)->result->output;
+  return command;
+}
+
+Command HomeTurn::wait() {
+  const std::string node = "node " + input_.history.home->hostname;
+  Judgment judgment{.failure = {error_ ? node + " does not respond: " + error_->message
+                                       : node + " has not finished its step"}};
+  for (const auto& [service, verdict] : deployment_.home.verdicts)
+    if (verdict.state == HomeState::kJob || verdict.state == HomeState::kStarting)
+      judgment = to_judgment(scope_home_service(input_.history, service), verdict);
+  judgment = judge_.with_deadlines(std::move(judgment), /*service=*/"");
+  const bool is_refused = has_left_swarm_ || (error_ && error_->code == Code::kForbidden);
+  if (!judgment.has_failed() && !is_refused) return {};
+
+  // An undo awaits a running job, so its verdict must stay.
+  const HomeRun* run = deployment_.home.open_run();
+  if (!run || run->action == HomeAction::kDeploy)
+    return fail_deployment(input_.context, input_.history.meta.id, deployment_, judgment.failure);
+  return store_progress(give_up_on_home(deployment_, judgment.failure.message, input_.context.now));
+}
+
+std::optional<DeploymentFailure> HomeTurn::find_failure() const {
+  const HomeRun* run = deployment_.home.find_run(HomeAction::kDeploy);
+  if (!run || run->error.empty()) return std::nullopt;
+  return DeploymentFailure{run->error};
+}
+
+Command HomeTurn::begin(HomeRun run, std::vector<std::string> warnings) const {
+  HomeProgress progress = deployment_.home;
+  if (progress.open_run()) progress.runs.back().ended = input_.context.now;
+  const bool is_restoration = run.action == HomeAction::kRestore;
+  if (is_restoration) progress.verdicts.clear();
+  progress.runs.push_back(std::move(run));
+  Command command = store_progress(std::move(progress));
+  command.transition->warnings = std::move(warnings);
+  if (is_restoration) command.author.restored_revision = deployment_.current_plan().restored_revision;
+  if (is_restoration && !deployment_.undo) command.author.user = deployment_.user;
+  return command;
+}
+
+std::optional<Command> HomeTurn::finish(Decision& decision) const {
+  if (!deployment_.is_active() || !deployment_.current_plan().home) return std::nullopt;
+  if (!decision.returning_at_home.empty()) {
+    const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn);
+    if (!run) return begin({HomeAction::kReturn, decision.returning_at_home});
+    if (!run->error.empty()) decision.failure.message += "; the newer version has failed too: " + run->error;
+  }
+  if (deployment_.current_plan().restored_revision) return std::nullopt;
+
+  std::vector<std::string> obsolete = find_obsolete_at_home(input_.history, deployment_);
+  const HomeRun* run = deployment_.home.find_run(HomeAction::kPrune);
+  if (obsolete.empty() || (run && run->error.empty())) return std::nullopt;
+  if (!run && decision.result == DeploymentResult::kSucceeded)
+    return begin({HomeAction::kPrune, {}, std::move(obsolete)}, std::move(decision.warnings));
+  decision.warnings.push_back("the containers of " + join(obsolete, ", ") + " are only stopped" +
+                              (run ? ": " + run->error : ", because the deployment has not succeeded"));
+  return std::nullopt;
+}
+
+std::vector<std::string> HomeTurn::list_returned_services() const {
+  std::vector<std::string> names;
+  if (const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn); run && run->error.empty())
+    for (const std::string& service : run->services) names.push_back(scope_home_service(input_.history, service));
+  return names;
+}
+
+}  // namespace panal::stacks

@@ -1,0 +1,42 @@
+// The part of a deployment's turn that concerns its project's home. It lives for one call of take_turn().
+#pragma once
+#include "swarm/stacks/result.h"
+#include "swarm/stacks/turn.h"
+
+namespace panal::stacks {
+
+class HomeTurn {
+ public:
+  HomeTurn(const TurnInput& input, DeploymentJudge& judge)
+      : input_(input), deployment_(input.deployment), judge_(judge) {}
+
+  // Polls the home. Returns the write that stores news, or an empty command while this leader has heard
+  // nothing. Only with nullopt is the stored progress current, so that the turn may act on it.
+  std::optional<Command> observe();
+
+  // Whether the home has yet to report its state, or the end of a run.
+  bool is_awaited() const { return !deployment_.home.prior || deployment_.home.open_run(); }
+  // Returns an empty command, or gives up on the home once the wait is overdue.
+  Command wait();
+  // Returns the error of the deployment's last step at home.
+  std::optional<DeploymentFailure> find_failure() const;
+
+  // The run ends any that is still open.
+  Command begin(HomeRun run, std::vector<std::string> warnings = {}) const;
+  // Returns the start of the run that the decision calls for, unless that has ended. Adds its error to the
+  // decision.
+  std::optional<Command> finish(Decision& decision) const;
+  // Returns the names in the stack of the services that have returned to their newer versions.
+  std::vector<std::string> list_returned_services() const;
+
+ private:
+  Command store_progress(HomeProgress progress) const;
+
+  const TurnInput& input_;
+  const StackDeployment& deployment_;
+  DeploymentJudge& judge_;
+  std::optional<Error> error_;  // of the last poll
+  bool has_left_swarm_ = false;
+};
+
+}  // namespace panal::stacks
