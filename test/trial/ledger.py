@@ -3,7 +3,7 @@
 import dataclasses
 import hashlib
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -25,8 +25,9 @@ class Write:
 
 
 class Ledger:
-    def __init__(self) -> None:
+    def __init__(self, clock: Callable[[], float] = time.time) -> None:
         self.acknowledged_at: dict[Write, float] = {}  # the writes that must still exist
+        self._clock = clock
         self._count = 0
         self._named_copies: dict[str, bytes] = {}
 
@@ -35,7 +36,7 @@ class Ledger:
         return Write(kind, self._count)
 
     def acknowledge(self, write: Write) -> None:
-        self.acknowledged_at[write] = time.time()
+        self.acknowledged_at[write] = self._clock()
 
     def release_writes_after(self, moment: float) -> int:
         """Records that the operator has destroyed the only copy of the later writes. Returns their number."""

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Tests the trial's own instruments: the power cut, the damaged sector and the ledger. Run it as root."""
 
+import itertools
 import os
 import sys
-import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -63,11 +63,12 @@ class XfsDiskTest(Ext4DiskTest):
 
 class LedgerTest(unittest.TestCase):
     def test_a_missing_write_is_lost_unless_it_was_saved_or_released(self) -> None:
-        ledger = Ledger()
+        clock = itertools.count()
+        ledger = Ledger(lambda: next(clock))
         live, saved, lost, released = (ledger.new_write("row") for _ in range(4))
         for write in (live, saved, lost):
             ledger.acknowledge(write)
-        replicated_at = time.time()
+        replicated_at = next(clock)
         ledger.acknowledge(released)
         self.assertEqual(ledger.release_writes_after(replicated_at), 1)
         ledger.add_copy("diverged", live.marker + saved.marker)
