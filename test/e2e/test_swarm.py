@@ -645,6 +645,7 @@ class NodeTest(SwarmCase):
         self.assertEqual(self.docker("node", "demote", "node4").check().out, "Manager node4 demoted in the swarm.\n")
         until(lambda: WORKER in self.docker("node", "ls", node=4).err, "node4 is a worker again")
         until(lambda: self.cluster.nodes()["node4"]["ManagerStatus"] == "", "node4 is seen as a worker")
+        until(lambda: not net.kind_is_listening(self.cluster.host(4), 2377), "node4 closes 2377, which is the last step of a demotion")
         self.cluster.wait_nodes(5)
         self.assertEqual(self.docker("node", "demote", "node4").check().out, f"Node {identity} is already a worker.\n")
 
