@@ -31,6 +31,11 @@ def write_project(host, text):
 
 @ONLY_PANAL
 class ContainerCauseTest(DoctorAssertions, EngineCase):
+    def setUp(self) -> None:
+        super().setUp()
+        # The list follows the containers with a short delay, and the tests use the same names.
+        until(lambda: not listed(self.host, "container"), "the problems of the previous test end")
+
     def repair(self, problem, directory="/"):
         self.run_fix(self.host, {"Commands": ["cd " + directory, *problem["Commands"]]})
         until(lambda: not listed(self.host, "container"), "the problem ends")
