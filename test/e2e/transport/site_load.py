@@ -9,7 +9,7 @@ import socket
 import threading
 
 import net
-from lab import until
+from lab import Host, until
 from talk import SLOW
 
 OVERLAY_MARKER = "overlay-marker-5c1d"  # in the requests between tasks, and in their responses
@@ -30,6 +30,12 @@ def task_container(cluster, number):
     """Waits for the node's running container of the service, and returns what `docker inspect` shows."""
     host = cluster.host(number)
     return host.inspect(until(lambda: host.containers(all=False), f"the task on node{number} runs")[0]["Id"])
+
+
+def wait_listening(host: Host, container: dict) -> None:
+    """A container counts as running before its server has opened the port."""
+    command = ("nsenter", f"--net=/proc/{container['State']['Pid']}/ns/net", "ss", "-Hltn")
+    until(lambda: f":{TASK_PORT} " in host.run_in(*command).check().out, f"the task on {host.name} listens")
 
 
 class Stream:
@@ -80,6 +86,8 @@ class SiteLoad:
     def __init__(self, cluster, numbers):
         self.cluster, self.numbers = cluster, list(numbers)
         self.containers = {number: task_container(cluster, number) for number in self.numbers}
+        for number, container in self.containers.items():
+            wait_listening(cluster.host(number), container)
         self.streams = {(source, target): Stream(cluster.host(source), self.containers[source], self.containers[target])
                         for source, target in itertools.permutations(self.numbers, 2)}
         self.mesh_results = {number: [] for number in self.numbers}  # For each request, the node of the task that responded, or None.
