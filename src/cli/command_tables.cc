@@ -21,6 +21,7 @@ std::span<const CommandTable> all_commands() {
       swarm_commands(),
       node_commands(),
       service_commands(),
+      deploy_commands(),
       stack_commands(),
       secret_commands(),
       config_commands(),

@@ -19,6 +19,7 @@
 #include "cli/command/unsupported.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
+#include "cli/home/agent.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"
@@ -233,7 +234,7 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
   return report_unknown_command(invocation, args);
 }
 
-// Runs the hidden commands behind shell completion, `migrate` and the generated documentation. Returns
+// Runs the hidden commands behind shell completion, `migrate`, `deploy` and the generated documentation. Returns
 // nullopt for any other command.
 static std::optional<int> run_hidden_command(const Invocation& invocation) {
   const std::vector<std::string>& argv = invocation.argv;
@@ -246,6 +247,7 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
   }
   if (argv[0] == "__migrate-agent") return migration::run_agent(invocation.bin_dir);
   if (argv[0] == "__migrate-guard") return migration::run_guard(invocation.bin_dir);
+  if (argv[0] == "__home") return home::run_home_agent(invocation.bin_dir, std::span(argv).subspan(1));
   if (argv[0] != "__reference") return std::nullopt;
   const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";
   return print_text(is_markdown ? markdown_reference() : all_commands_help() + compose::reference_text());

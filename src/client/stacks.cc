@@ -105,7 +105,8 @@ Result<StackApi::Rollback> StackApi::roll_back(const RollbackRequest& request, M
                   .content = strings_at(json, {"Content"}),
                   .warnings = strings_at(json, {"Warnings"}),
                   .id = string_at(json, {"ID"}),
-                  .is_deployment = bool_at(json, {"IsDeployment"})};
+                  .is_deployment = bool_at(json, {"IsDeployment"}),
+.at_home = array_at(json, {"AtHome"})};
 }
 
 Result<std::optional<QueuePlace>> StackApi::join_queue() const {

@@ -58,6 +58,7 @@ class StackApi {
     std::vector<std::string> content, warnings;  // the secrets and configs that get an earlier version
     std::string id;              // of the deployment that carries it out; empty if none has begun
     bool is_deployment = false;  // Otherwise, it is the single change of a release before 0.18.0.
+    JsonArray at_home;           // the services whose containers change
   };
   struct RollbackRequest {
     std::string revision = {};  // empty: the previous release

@@ -25,6 +25,7 @@ struct Project {
   YamlNode model;                      // the top-level map: name, services, networks and so on
   YamlNode disabled_services;          // services whose profiles are not enabled
   std::vector<std::string> warnings;
+  std::set<std::string> unset_variables;  // those that the files refer to without a default
   Dialect dialect = Dialect::kCompose;
   // The services that others depend on with `service_completed_successfully`. A stack deploys them as jobs,
   // unless they set `deploy.mode` or ask for restarts.

@@ -3,12 +3,13 @@
 #include "api/doctor/problem_monitor.h"
 #include "base/log.h"
 #include "sys/tls/openssl_user_certificates.h"
+#include "daemon/project_services.h"
 
 namespace panal {
 
 // Includes the sockets that systemd may have passed, whose paths are not among the options.
 static std::vector<std::string> sockets_with_full_access(const DaemonOptions& options) {
-  std::vector<std::string> paths = {"/run/docker.sock", "/run/panal.sock"};
+  std::vector<std::string> paths = {home_socket_path(options), "/run/docker.sock", "/run/panal.sock"};
   for (const std::string& host : options.hosts)
     if (host.starts_with("unix://")) paths.push_back(host.substr(7));
   return paths;

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "daemon/config/reload.h"
+#include "daemon/project_services.h"
 #include "daemon/recovery_services.h"
 #include "daemon/system_info.h"
 #include "engine/disk/disk_space.h"
@@ -154,6 +155,7 @@ void Daemon::reload() {
 Task<void> Daemon::shut_down(uint32_t signal) {
   log::info("stopping", {{"signal", signal}});
   deps_.supervisor.notify("STOPPING=1");
+  deps_.projects.stop();
   deps_.server.stop();
   deps_.containers.volumes().shares().shorten_timeouts();
   access_.stop();

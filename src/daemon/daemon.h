@@ -13,6 +13,7 @@ namespace panal {
 
 class DnsServers;
 class FactObserver;
+class ProjectServices;
 class RecoveryServices;
 
 struct DaemonDeps {
@@ -29,6 +30,7 @@ struct DaemonDeps {
   Api& api;
   HttpServer& server;
   RecoveryServices& recovery;
+  ProjectServices& projects;
   std::string unpack_path;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;

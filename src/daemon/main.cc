@@ -25,6 +25,7 @@
 #include "daemon/idle_memory.h"
 #include "daemon/kernel_entropy.h"
 #include "daemon/migration_commands.h"
+#include "daemon/project_services.h"
 #include "daemon/recovery_services.h"
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
@@ -464,6 +465,7 @@ Result<> run(DaemonOptions options) {
   HttpServer server(
       loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },
       [&](Stream& stream) { return idle_memory.track(build_services.buildkit.serve(stream)); });
+  ProjectServices projects(loop, options, api, server, facts.observer, program_dir);
 
   raise_file_limit();
   const auto on_reload = [&](const DaemonOptions& new_options) {
@@ -472,7 +474,7 @@ Result<> run(DaemonOptions options) {
     cluster_volumes.set_options(new_options);
   };
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
-                 facts.observer, build_services.builder, swarm, api, server, recovery,
+                 facts.observer, build_services.builder, swarm, api, server, recovery, projects,
                  program_dir + "/panal-unpack", on_reload});
   run_and_exit(daemon, kernel);
 }

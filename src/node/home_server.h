@@ -3,7 +3,7 @@
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"
-#include "swarm/stacks/home_messages.h"
+#include "model/home_messages.h"
 
 namespace panal {
 

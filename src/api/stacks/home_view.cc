@@ -11,7 +11,7 @@ namespace panal::stacks {
 JsonArray describe_home_changes(const StackHistory& history, uint64_t from, uint64_t to) {
   JsonArray changes;
   for (const std::string& name : find_changes_at_home(history, from, to)) {
-    JsonObject change{{"Name", name}};
+    JsonObject change{{"Name", scope_home_service(history, name)}};
     for (const auto& [key, revision] : {std::pair("Before", from), std::pair("After", to)})
       if (const RecordedHome* recorded = history.home_of(revision))
         if (const HomeService* service = recorded->release.find(name))

@@ -65,6 +65,7 @@ CommandTable context_commands();
 CommandTable swarm_commands();
 CommandTable node_commands();
 CommandTable service_commands();
+CommandTable deploy_commands();
 CommandTable stack_commands();
 CommandTable secret_commands();
 CommandTable config_commands();

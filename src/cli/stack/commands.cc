@@ -22,6 +22,7 @@
 #include "cli/service/list.h"
 #include "cli/service/progress.h"
 #include "cli/stack/export.h"
+#include "cli/stack/projects.h"
 #include "cli/stack/revisions.h"
 #include "cli/stack/wait.h"
 #include "client/swarm.h"
@@ -208,6 +209,8 @@ constexpr Flag kStackRollback[] = {
 };
 constexpr Flag kStackCancel[] = {
     {"force", 'f', FlagType::kBool, "Roll back even if that interrupts a running job"}};
+constexpr Flag kStackSource[] = {
+    {"output", 'o', FlagType::kString, "Write the files into this directory instead of printing them"}};
 constexpr Flag kRemove[] = {
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to stop", "true"}};
 
@@ -221,28 +224,39 @@ Result<int> list_stacks(Session& session) {
   std::map<std::string, int> counts;
   for (const client::ServiceInfo& service : services)
     ++counts[compose::label_value(service.labels, kStackLabel)];
+  TRY(const auto projects, client::list_projects(session.client));
+  std::map<std::string, std::string> homes;
+  for (const client::ProjectInfo& project : projects) {
+    counts[project.name] = static_cast<int>(project.service_count);
+    homes[project.name] = project.home->hostname;
+  }
   std::vector<JsonObject> rows;
   rows.reserve(counts.size());
-  for (const auto& [name, count] : counts)
+  for (const auto& [name, count] : counts) {
     // Namespace and Orchestrator are constants that keep templates for older Docker CLIs working.
     rows.push_back(
         {{"Name", name}, {"Namespace", ""}, {"Orchestrator", "Swarm"}, {"Services", std::to_string(count)}});
+    if (!projects.empty()) rows.back()["Home"] = homes[name];
+  }
   sort_rows(rows);
-  const ListSpec format{.go_type = "*formatter.stackContext",
-                        .columns = {{"NAME", "Name"}, {"SERVICES", "Services"}},
-                        .quiet_field = "Name"};
+  ListSpec format{.go_type = "*formatter.stackContext",
+                  .columns = {{"NAME", "Name"}, {"SERVICES", "Services"}},
+                  .quiet_field = "Name"};
+  if (!projects.empty()) format.columns.push_back({"HOME", "Home"});
   return print_list(session, format, rows);
 }
 
 Result<int> list_stack_services(Session& session) {
   TRY(const auto services, session.client.services().list_with_status(stack_object_filter(session.args)));
+  const bool has_home = print_home_hint(session);
   if (!services.empty()) return print_services(session, services);
-  print_error("Nothing found in stack: " + session.args.positional[0]);
+  if (!has_home) print_error("Nothing found in stack: " + session.args.positional[0]);
   return 0;
 }
 
 Result<int> list_stack_tasks(Session& session) {
   TRY(const auto tasks, session.client.tasks().list(stack_object_filter(session.args)));
+  if (print_home_hint(session) && tasks.empty()) return 0;
   if (tasks.empty()) return fail(Code::kNotFound, "nothing found in stack: " + session.args.positional[0]);
   return print_tasks(session, tasks, TaskIdFormat::kShort);
 }
@@ -257,7 +271,7 @@ Result<> wait_for_tasks_to_stop(Session& session, const std::string& stack) {
 Result<int> remove_stacks(Session& session) {
   std::vector<std::string> errors;
   for (const auto& stack : session.args.positional) {
-    auto result = compose::remove_stack(session.client, stack, compose::print_line, print_error);
+    auto result = remove_project(session.client, stack);
     // The result is false if the stack had nothing to remove.
     if (result && *result && !session.args.get_bool("detach"))
       if (auto stopped = wait_for_tasks_to_stop(session, stack); !stopped) result = fail(stopped.error());
@@ -314,13 +328,15 @@ CommandTable stack_commands() {
        {kStackRollback},
        roll_back_stack},
       {"stack export", "", "STACK", "Print a Compose file for a running stack", {}, export_stack},
+      {"stack source", "", "STACK [REVISION]", "Print the Compose files of a project's revision as they were written",
+       {kStackSource}, print_stack_source},
       {"stack ls", "stack list", "", "List stacks", {kFormat}, list_stacks},
       {"stack services", "", "STACK", "List the services of a stack", {kList}, list_stack_services},
       {"stack ps", "", "STACK", "List the tasks of a stack", {kList, kTaskListFlags}, list_stack_tasks},
       {"stack rm",
        "stack remove, stack down",
        "STACK [STACK...]",
-       "Remove stacks with their services, networks, secrets and configs",
+       "Remove stacks with their services, containers, networks, secrets and configs",
        {kRemove},
        remove_stacks},
   };

@@ -8,6 +8,7 @@
 #include "cli/compose/swarm/rollback.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/stack/projects.h"
 #include "cli/stack/wait.h"
 #include "client/stacks.h"
 
@@ -90,7 +91,8 @@ Result<int> diff_stack(Session& session) {
   const uint64_t latest = history.revisions.empty() ? 0 : history.revisions.back().number;
   const std::string from = words.size() > 1 ? words[1] : std::to_string(latest - 1);
   const std::string to = words.size() > 2 ? words[2] : std::to_string(latest);
-  TRY(const compose::Plan plan, compose::diff_revisions(stack, from, to));
+  TRY(compose::Plan plan, compose::diff_revisions(stack, from, to));
+  add_fields_at_home({session.client, words[0]}, from, to, plan);
   print_escaped_line(compose::changes_nothing(plan)
                          ? fmt::format("The revisions {} and {} are equal.", from, to)
                          : fmt::format("From revision {} to {}:", from, to));

@@ -348,6 +348,7 @@ VariableLookup make_lookup(const Variables& variables, SourceFiles& sources) {
     return found == variables.end() ? std::nullopt : std::optional(found->second);
   };
   out.on_missing = [&](const std::string& name) {
+    sources.add_unset_variable(name);
     sources.warn("The \"" + name + "\" variable is not set. Defaulting to a blank string.");
   };
   return out;

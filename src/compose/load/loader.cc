@@ -152,6 +152,13 @@ ReadFile with_cache(ReadFile read) {
   };
 }
 
+Result<ProjectLocation> locate_project(const LoadOptions& options, const ReadFile& read) {
+  const ReadFile read_once = with_cache(read);
+  TRY(const ProjectFiles files, discover_project_files(options, read_once));
+  TRY(std::string name, resolve_project_name(options, files, read_once));
+  return ProjectLocation{std::move(name), files.dir, files.files, files.env_files};
+}
+
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   const ReadFile read_once = with_cache(read);
   TRY(ProjectFiles files, discover_project_files(options, read_once));
@@ -172,6 +179,7 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   TRY(out.model, load_files(out.files, scope, read_once, sources));
   TRYV(finalize_model(out, options, read_once, sources));
   out.warnings = sources.warnings();
+  out.unset_variables = sources.unset_variables();
   // The services under other merge rules give the config hashes that other tools and earlier releases wrote,
   // so that their containers are not recreated.
   out.reload_services = [options, read_once](MergeRules rules) -> Result<YamlNode> {

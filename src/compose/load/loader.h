@@ -36,6 +36,13 @@ using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 // Wraps `read` so that it reads each file once, which standard input and pipes need.
 ReadFile with_cache(ReadFile read);
 
+struct ProjectLocation {
+  std::string name, dir;
+  std::vector<std::string> files, env_files;
+};
+// Finds a project without loading it, so its variables and env files need not exist.
+Result<ProjectLocation> locate_project(const LoadOptions& options, const ReadFile& read);
+
 // The project keeps a copy of `read` for its reload functions.
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read);
 

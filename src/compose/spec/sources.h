@@ -22,6 +22,8 @@ class SourceFiles {
   }
   void warn(std::string text);
   const std::vector<std::string>& warnings() const { return warnings_; }
+  void add_unset_variable(std::string name) { unset_variables_.insert(std::move(name)); }
+  const std::set<std::string>& unset_variables() const { return unset_variables_; }
 
   // Accounts for data that the files do not spell out: port ranges, variables, env files, `extends` and
   // `include`. Fails when the project's total passes a limit, so that a small file cannot exhaust memory.
@@ -31,7 +33,7 @@ class SourceFiles {
  private:
   std::vector<std::string> paths_;
   std::vector<std::string> warnings_;
-  std::set<std::string> distinct_warnings_;
+  std::set<std::string> distinct_warnings_, unset_variables_;
   size_t charged_bytes_ = 0;
 };
 

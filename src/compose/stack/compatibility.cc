@@ -125,45 +125,55 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
   return out;
 }
 
+std::vector<std::string> rejected_service_fields(const Project& project, const YamlNode& service) {
+  std::vector<std::string> out;
+  for (const FieldRestriction& restriction : kRejectedFields) {
+    if (service.find(restriction.field) && !is_ignored_by_dialect(project, restriction.field))
+      out.push_back(std::string(restriction.field) + ": " + std::string(restriction.reason));
+  }
+  if (const std::string address = unsupported_host_ip(service); !address.empty())
+    out.push_back(std::string("ports: ") + kHostIpRule + ", not to " + address +
+                  "; without an address, the port is open on every address of every node");
+  // The stack dialect only warns about `security_opt` and `network_mode`.
+  if (project.dialect == Dialect::kStack) return out;
+  if (const auto privileges = stack_privileges(project, service); !privileges)
+    out.push_back("security_opt: " + privileges.error().message);
+  if (const std::string mode = service.text_of("network_mode"); has_unsupported_network_mode(service))
+    out.push_back(
+        std::string("network_mode: ") +
+        (mode.contains(':') ? "tasks cannot share namespaces" : "remove it to use the project's networks") +
+        "; only \"host\" and \"none\" are supported");
+  return out;
+}
+
+std::vector<std::string> ignored_service_fields(const YamlNode& service) {
+  std::vector<std::string> out;
+  const auto report = [&](const YamlNode& node, std::string_view field, const std::string& path = "") {
+    if (node.find(field)) out.push_back(path + std::string(field));
+  };
+  for (const std::string_view field : kIgnoredFields) report(service, field);
+  // `isolation: default` is passed on to the service, so only other values are reported.
+  if (service.text_of("isolation") != "default") report(service, "isolation");
+  for (const YamlEntry& network : field_or_empty(service, "networks").entries) {
+    for (const std::string_view field : kIgnoredInNetworks)
+      report(network.value, field, "networks." + network.key + ".");
+  }
+  return out;
+}
+
 std::vector<std::string> rejected_stack_fields(const Project& project) {
   std::vector<std::string> out;
-  for (const YamlEntry& service : project.section("services").entries) {
-    const std::string path = "services." + service.key + ".";
-    for (const FieldRestriction& restriction : kRejectedFields) {
-      if (service.value.find(restriction.field) && !is_ignored_by_dialect(project, restriction.field))
-        out.push_back(path + std::string(restriction.field) + ": " + std::string(restriction.reason));
-    }
-    if (const std::string address = unsupported_host_ip(service.value); !address.empty())
-      out.push_back(path + "ports: " + kHostIpRule + ", not to " + address +
-                    "; without an address, the port is open on every address of every node");
-    // The stack dialect only warns about `security_opt` and `network_mode`.
-    if (project.dialect == Dialect::kStack) continue;
-    if (const auto privileges = stack_privileges(project, service.value); !privileges)
-      out.push_back(path + "security_opt: " + privileges.error().message);
-    if (const std::string mode = service.value.text_of("network_mode");
-        has_unsupported_network_mode(service.value))
-      out.push_back(
-          path + "network_mode: " +
-          (mode.contains(':') ? "tasks cannot share namespaces" : "remove it to use the project's networks") +
-          "; only \"host\" and \"none\" are supported");
-  }
+  for (const YamlEntry& service : project.section("services").entries)
+    for (const std::string& text : rejected_service_fields(project, service.value))
+      out.push_back("services." + service.key + "." + text);
   return out;
 }
 
 std::vector<std::string> ignored_stack_fields(const Project& project) {
   std::vector<std::string> out;
-  for (const YamlEntry& service : project.section("services").entries) {
-    const auto report = [&](const YamlNode& node, std::string_view field, const std::string& path = "") {
-      if (node.find(field)) out.push_back("services." + service.key + "." + path + std::string(field));
-    };
-    for (const std::string_view field : kIgnoredFields) report(service.value, field);
-    // `isolation: default` is passed on to the service, so only other values are reported.
-    if (service.value.text_of("isolation") != "default") report(service.value, "isolation");
-    for (const YamlEntry& network : field_or_empty(service.value, "networks").entries) {
-      for (const std::string_view field : kIgnoredInNetworks)
-        report(network.value, field, "networks." + network.key + ".");
-    }
-  }
+  for (const YamlEntry& service : project.section("services").entries)
+    for (const std::string& field : ignored_service_fields(service.value))
+      out.push_back("services." + service.key + "." + field);
   return out;
 }
 

@@ -24,6 +24,9 @@ std::string scoped_name(const std::string& stack, const std::string& key);
 std::vector<std::string> rejected_stack_fields(const Project& project);
 // Returns the fields that a deployment ignores in either dialect.
 std::vector<std::string> ignored_stack_fields(const Project& project);
+// The same two for one service, without "services.NAME.".
+std::vector<std::string> rejected_service_fields(const Project& project, const YamlNode& service);
+std::vector<std::string> ignored_service_fields(const YamlNode& service);
 // Returns a warning for each field that the project's dialect ignores although it would change how a task
 // runs.
 std::vector<std::string> unsupported_stack_field_warnings(const Project& project);

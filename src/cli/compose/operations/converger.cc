@@ -4,7 +4,10 @@
 
 #include "base/text.h"
 #include "cli/compose/operations/startup.h"
+#include "client/networks.h"
+#include "client/projects.h"
 #include "compose/dependencies.h"
+#include "compose/deploy/parts.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/print/config_hash.h"
@@ -12,9 +15,6 @@
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
-
-// A replacement is named "ID_NAME" until the old container is gone, with this many digits of that one's ID.
-constexpr size_t kReplacedIdLength = 12;
 
 // Returns the short ID of the container that `container` was created to replace, or "" if it has its final
 // name.
@@ -31,7 +31,21 @@ static void warn_about_ignored_fields(const YamlNode& service, const std::string
          ".healthcheck.start_interval has no effect without start_period, unless the image sets one");
 }
 
+// Only a deployment knows which services run in the swarm, and connects the containers to those. A manager
+// has such a project's overlay networks, and a worker has those that its containers have joined.
+static Result<> check_has_no_swarm_services(const Context& ctx, const Project& project) {
+  const std::string stack_label = kStackLabel + "=" + project.name;
+  const auto networks = ctx.client.networks().list(client::Filters().add("label", stack_label));
+  const auto is_beside_own = [](const client::NetworkSummary& network) { return network.name.ends_with(kOverlaySuffix); };
+  if (!networks || std::ranges::none_of(*networks, is_beside_own)) return {};
+  if (const auto info = client::ProjectApi(ctx.client, project.name).inspect();
+      info && (!info->home || info->service_count == info->home->services.size()))
+    return {};
+  return fail(Code::kConflict, "some services of " + project.name + " run in the swarm: use \"panal deploy\"");
+}
+
 Result<> Converger::create_resources() {
+  if (!options_.is_deployment && !options_.is_one_off) TRYV(check_has_no_swarm_services(ctx_, project_));
   TRYV(refresh_selection());
   for (const auto& [name, count] : options_.scale)
     if (!project_.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
@@ -45,10 +59,37 @@ Result<> Converger::create_resources() {
   return converge_all();
 }
 
+Result<std::map<std::string, ContainerChanges>> Converger::preview() {
+  TRYV(refresh_selection());
+  TRY(images_, ensure_images(ctx_, project_, selection_.service_names(), options_.images));
+  std::set<std::string> outdated_networks;
+  for (const YamlEntry& network : project_.section("networks").entries) {
+    if (!selection_.networks.contains(network.key)) continue;
+    TRY(const InspectedNetwork inspected, inspect_network(ctx_, project_, network));
+    network_names_[network.key] = inspected.name;
+    if (inspected.is_outdated) outdated_networks.insert(network.key);
+  }
+
+  std::map<std::string, ContainerChanges> changes;
+  for (const std::string& name : selection_.service_names()) {
+    const YamlNode& service = service_node(name);
+    const bool is_forced =
+        std::ranges::any_of(field_or_empty(service, "networks").entries,
+                            [&](const YamlEntry& network) { return outdated_networks.contains(network.key); }) ||
+        std::ranges::any_of(namespace_owners(service),
+                            [&](const std::string& owner) { return !changes[owner].recreate.empty(); });
+    changes[name] = plan_container_changes(
+        containers_[name], desired_state(name, is_forced ? RecreatePolicy::kAlways : RecreatePolicy::kIfChanged));
+  }
+  return changes;
+}
+
 // Lists the project's containers, and fills `selection_`, `containers_` and `container_refs_`.
 Result<> Converger::refresh_selection() {
   ActualState actual;
   TRY(actual.containers, list_project_containers(ctx_, project_.name));
+  for (ProjectContainer& container : actual.containers)
+    if (options_.images.pinned.contains(container.service)) container.image_id = container.actual_image_id;
   const SelectionRequest request{.kind = options_.is_one_off ? SelectionKind::kRun : SelectionKind::kConverge,
                                  .services = options_.services,
                                  .follows_dependencies = options_.include_dependencies,
@@ -163,7 +204,7 @@ Result<> Converger::converge_all() {
            " has lost a shared namespace, and was not recreated because an env file could not be read");
       continue;
     }
-    TRY(auto images, ensure_images(ctx_, project_, {service.name}, ImageOptions{}));
+    TRY(auto images, ensure_images(ctx_, project_, {service.name}, {.pinned = options_.images.pinned}));
     images_.merge(images);
     TRYV(ensure_other_volumes(service_node(service.name)));
     options_.scale.emplace(service.name, static_cast<int>(containers_[service.name].size()));
@@ -332,7 +373,8 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
       TRY(params.anonymous_volumes, list_anonymous_volumes(ctx_, replaced->id));
     }
   }
-  TRY(const JsonObject body, make_container_request(project_, service, params, container_refs_));
+  TRY(JsonObject body, make_container_request(project_, service, params, container_refs_));
+  if (options_.images.pinned.contains(name)) body[kImageIdKey] = params.image_id;
   const std::string initial_name =
       replaced ? replaced->id.substr(0, kReplacedIdLength) + "_" + params.name : params.name;
   ctx_.report("Container", params.name, replaced ? "Recreate" : "Creating");

@@ -240,6 +240,7 @@ class ImageProvider {
   // Pulls or builds the service's image as its pull policy requires. A failed pull falls back to a build if
   // the service can be built.
   Result<> ensure(const std::string& name) {
+    if (options_.pinned.contains(name)) return {};
     const std::string image = tagged_service_image(project_, name);
     const PullPolicy policy = policy_of(name);
     const bool must_build =
@@ -291,8 +292,13 @@ class ImageProvider {
   }
 
   Result<ResolvedImages> resolve(const std::string& name) {
-    TRY(const LocalImage own, inspect(service_image(project_, name)));
-    ResolvedImages out{.id = own.id};
+    ResolvedImages out;
+    if (options_.pinned.contains(name)) {
+      out.id = options_.pinned.at(name);
+    } else {
+      TRY(const LocalImage own, inspect(service_image(project_, name)));
+      out.id = own.id;
+    }
     for (const YamlNode& mount : field_or_empty(service(name), "volumes").items) {
       if (mount.text_of("type") != "image") continue;
       TRY(const LocalImage local, inspect(mount.text_of("source")));

@@ -56,6 +56,8 @@ struct ImageOptions {
   bool allow_build = true;                  // if false, a missing image can only be pulled
   bool quiet_pull = false;
   bool quiet_build = false;
+  // The IDs that these services keep, wherever their tags point.
+  std::map<std::string, std::string> pinned = {};
 };
 
 // The images that a new container of a service gets.

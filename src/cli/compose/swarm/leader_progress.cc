@@ -212,7 +212,9 @@ Result<std::optional<Outcome>> deploy_through_leader(const client::Client& clien
                     {"IgnorePorts", options.ignores_ports},
                     {"Timeout", options.timeout.count()},
                     {"Verify", to_json(made.kept)}});
-  const size_t service_count = std::ranges::count_if(made.steps, is_service_write) + made.kept.size();
+  if (!options.project.is_null()) request["Project"] = options.project;
+  const size_t service_count =
+      std::ranges::count_if(made.steps, is_service_write) + made.kept.size() + array_at(options.project, {"Release", "Services"}).size();
   LeaderProgress progress(client, stack, made.steps, service_count, is_awaited, options);
 
   TRYV(check_is_not_cancelled(options));

@@ -27,9 +27,11 @@ struct DeployOptions {
   int wait_timeout_seconds = 0;  // The client gives up if no service gets ready for so long. 0 is unlimited.
   std::chrono::seconds timeout = {};  // The leader fails the deployment after this time. 0 is unlimited.
   Atomic atomic = Atomic::kNo;
+  Json project = nullptr;  // what `panal deploy` adds to the request
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
   ResolveImage resolve_image = ResolveImage::kAlways;
+  bool keeps_images = false;         // An unchanged reference keeps its digest, unless `pull_policy` is always.
   bool resolves_in_dry_run = false;  // Otherwise, a dry run assumes that no tag has moved.
   bool send_credentials = false;     // gives the nodes the user's registry credentials
   bool shows_progress = true;        // on stderr

@@ -59,6 +59,22 @@ static void add_content_changes(const std::vector<std::string>& names, Plan& pla
           {.action = Action::kUpdate, .kind = "secret", .name = name, .fields = {{.field = "content"}}});
 }
 
+static void add_home_changes(const JsonArray& changes, Plan& plan) {
+  for (const Json& change : changes) {
+    const Json *before = find_at(change, {"Before"}), *after = find_at(change, {"After"});
+    PlannedChange& entry = plan.emplace_back(
+        PlannedChange{.action = !before ? Action::kCreate : after ? Action::kUpdate : Action::kRemove,
+                      .kind = "container",
+                      .name = string_at(change, {"Name"})});
+    if (!before) entry.image = string_at(*after, {"Image"});
+    if (!before || !after) continue;
+    if (string_at(*before, {"Image"}) != string_at(*after, {"Image"}))
+      entry.fields.push_back({"image", string_at(*before, {"Image"}), string_at(*after, {"Image"})});
+    else if (string_at(*before, {"ImageID"}) != string_at(*after, {"ImageID"}))
+      entry.fields.push_back({.field = "image", .detail = "new content"});
+  }
+}
+
 Plan read_rollback(const client::StackApi::Rollback& rollback) {
   Plan plan;
   for (const Json& service : rollback.services) {
@@ -70,6 +86,7 @@ Plan read_rollback(const client::StackApi::Rollback& rollback) {
       change.restarts.reset();
   }
   add_content_changes(rollback.content, plan);
+  add_home_changes(rollback.at_home, plan);
   return plan;
 }
 
@@ -90,6 +107,7 @@ Result<Plan> diff_revisions(const client::StackApi& stack, const std::string& fr
     entry.fields.push_back({.field = "hidden values or notation"});
   }
   add_content_changes(strings_at(differences, {"Content"}), plan);
+  add_home_changes(array_at(differences, {"AtHome"}), plan);
   return plan;
 }
 
@@ -99,7 +117,7 @@ static bool is_unchanged(const PlannedChange& change) {
 
 bool changes_nothing(const Plan& plan) { return std::ranges::all_of(plan, is_unchanged); }
 
-static std::string describe_field(const FieldChange& change) {
+std::string describe_field(const FieldChange& change) {
   const auto shown = [](const std::string& value) { return value.empty() ? "(unset)" : value; };
   if (change.before != change.after) return shown(change.before) + " -> " + shown(change.after);
   return change.detail.empty() ? "changed" : change.detail;

@@ -10,7 +10,7 @@ namespace panal::compose {
 struct PlannedChange {
   enum class Action { kCreate, kUpdate, kKeep, kRemove };
   Action action = Action::kKeep;
-  std::string kind = {}, name = {};  // The kind is "service", "network", "secret" or "config".
+  std::string kind = {}, name = {};  // The kind is "service", "container", "network", "secret" or "config".
   std::string image = {};            // of a new service
   std::vector<FieldChange> fields = {};
   std::optional<std::vector<std::string>> restarts = {};  // the tasks that are replaced; unset: unknown
@@ -28,6 +28,7 @@ PlannedChange read_service_change(const Json& json);
 Result<Plan> diff_revisions(const client::StackApi& stack, const std::string& from, const std::string& to);
 Plan read_rollback(const client::StackApi::Rollback& rollback);
 
+std::string describe_field(const FieldChange& change);
 bool changes_nothing(const Plan& plan);
 // Returns the lines for a terminal. They leave out the objects that stay as they are.
 std::vector<std::string> format_plan(const Plan& plan);

@@ -57,10 +57,11 @@ void apply_step_result(const Json& result, PlannedChange& change) {
     change.action = Action::kUpdate;
 }
 
-Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps, Atomic atomic,
+Result<JsonArray> try_stack_steps(const client::StackApi& api, StackSteps steps, const DeployOptions& options,
                                   Sender sender) {
   if (sender == Sender::kLeader) {
-    const JsonObject request{{"Steps", encode_steps(steps)}, {"Atomic", atomic != Atomic::kNo}};
+    JsonObject request{{"Steps", encode_steps(steps)}, {"Atomic", options.atomic != Atomic::kNo}};
+    if (!options.project.is_null()) request["Project"] = options.project;
     TRY(auto accepted, api.deploy(request, client::StackApi::Mode::kDryRun));
     return std::move(accepted.results);
   }
@@ -88,7 +89,7 @@ void mark_unchecked_services(const StackSteps& steps, JsonArray& results) {
 // services on networks with other names, so that their own faults show before the user takes the project
 // down.
 void retry_beside_project(const client::Client& client, const std::string& stack, StackSteps steps,
-                          Atomic atomic, Sender sender, JsonArray& results) {
+                          const DeployOptions& options, Sender sender, JsonArray& results) {
   std::map<std::string, std::string> stand_ins;
   for (StackStep& step : steps) {
     if (step.kind == StepKind::kNetwork && !step.hint.empty()) {
@@ -102,7 +103,7 @@ void retry_beside_project(const client::Client& client, const std::string& stack
     }
   }
   if (stand_ins.empty()) return;
-  const auto retried = try_stack_steps({client, stack}, steps, atomic, sender);
+  const auto retried = try_stack_steps({client, stack}, steps, options, sender);
   bool has_rejected_network = false;
   for (size_t i = 0; retried && i < steps.size(); ++i) {
     const Json& result = (*retried)[i];
@@ -126,14 +127,14 @@ Result<Plan> preview_steps(const client::Client& client, const std::string& stac
   Plan plan;
   for (const StackStep& step : steps) plan.push_back(describe_stack_step(step, network_names));
 
-  auto results = try_stack_steps({client, stack}, steps, options.atomic, sender);
+  auto results = try_stack_steps({client, stack}, steps, options, sender);
   if (!results && !results.error().is(client::kUnknownRoute)) return fail(results.error());
   if (!results) {
     options.warn(
         "The daemon cannot try the deployment, so restarts, rejections and new secrets are not shown");
     return plan;
   }
-  retry_beside_project(client, stack, steps, options.atomic, sender, *results);
+  retry_beside_project(client, stack, steps, options, sender, *results);
   mark_unchecked_services(steps, *results);
   for (size_t i = 0; i < steps.size(); ++i) {
     for (const std::string& warning : strings_at((*results)[i], {"Warnings"})) options.warn(warning);

@@ -67,8 +67,10 @@ void ServiceImages::build_if_unavailable(const std::string& service, const std::
 
 // With --pull missing, a service without a `build` section keeps the digest of an unchanged image.
 bool ServiceImages::keeps_digest(const std::string& service, const client::ServiceInfo& current) const {
-  if (options_.images.pull != PullPolicy::kMissing || project_.find_service(service)->find("build"))
-    return false;
+  const YamlNode& definition = *project_.find_service(service);
+  const bool may_keep = options_.keeps_images ? definition.text_of("pull_policy") != "always"
+                                              : options_.images.pull == PullPolicy::kMissing;
+  if (!may_keep || definition.find("build")) return false;
   const std::string image = service_image(project_, service);
   return !runs_other_name(current, image) && was_deployed_with(current, image);
 }

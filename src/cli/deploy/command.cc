@@ -1,0 +1,83 @@
+// Implements `panal deploy`.
+#include <filesystem>
+
+#include "cli/command/tables.h"
+#include "cli/compose/swarm/interrupts.h"
+#include "cli/deploy/deployer.h"
+#include "cli/stack/wait.h"
+
+namespace panal::cli {
+
+namespace {
+
+constexpr Flag kProjectDeploy[] = {
+    {"dry-run", 0, FlagType::kBool, "Show where each service would run and what would change, and change nothing"},
+    {"env", 'e', FlagType::kStringList, "Store a variable (NAME=VALUE, or NAME to take it from the shell) with the project"},
+    {"env-file", 0, FlagType::kStringList, "Read variables for interpolation from this file instead of .env"},
+    {"env-rm", 0, FlagType::kStringList, "Remove a variable that is stored with the project"},
+    {"file", 'f', FlagType::kStringList, "Compose file; repeat to merge several"},
+    {"node", 0, FlagType::kString, "Node that is the project's home (default: its current one, or else this node)"},
+    {"profile", 0, FlagType::kStringList, "Enable the services of this Compose profile"},
+    {"project-name", 'p', FlagType::kString, "Name of the project (default: the name of its directory)"},
+    {"pull", 0, FlagType::kBool, "Update each image to the one that its tag names now"},
+    {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
+    {"swarm", 0, FlagType::kBool, "Give the project no home, and run all of its services in the swarm"},
+    {"timeout", 0, FlagType::kDuration, "Undo the deployment if it has not succeeded within this time"},
+    {"yes", 'y', FlagType::kBool, "Answer all questions with yes"},
+};
+
+Result<deploy::ProjectOptions> read_project_options(const Args& args) {
+  deploy::ProjectOptions project{.load = compose::default_load_options(),
+                                 .node = args.get("node"),
+                                 .has_no_home = args.get_bool("swarm"),
+                                 .is_dry_run = args.get_bool("dry-run"),
+                                 .pulls = args.get_bool("pull"),
+                                 .accepts_all = args.get_bool("yes"),
+                                 .removed_variables = args.get_list("env-rm")};
+  compose::LoadOptions& load = project.load;
+  if (!args.positional.empty()) {
+    std::error_code error;
+    load.working_dir = std::filesystem::canonical(args.positional[0], error);
+    if (error || !std::filesystem::is_directory(load.working_dir, error))
+      return fail(Code::kNotFound, args.positional[0] + " is not a directory; to name a Compose file, use --file");
+  }
+  load.files = args.get_list("file");
+  load.env_files = args.get_list("env-file");
+  load.profiles = args.get_list("profile");
+  load.name = args.get("project-name");
+  for (const std::string& text : args.get_list("env")) {
+    const size_t equals = text.find('=');
+    const std::string name = text.substr(0, equals);
+    if (name.empty() || (equals == text.npos && !load.environment.contains(name)))
+      return fail(Code::kInvalid, "--env " + name + ": the variable is not set");
+    project.set_variables[name] = equals == text.npos ? load.environment.at(name) : text.substr(equals + 1);
+    load.environment[name] = project.set_variables[name];
+  }
+  return project;
+}
+
+Result<int> run_deploy(Session& session) {
+  TRY(const deploy::ProjectOptions project, read_project_options(session.args));
+  TRY(compose::DeployOptions options, stack_wait_options(session.args));
+  options.atomic = compose::Atomic::kAwaited;
+  if (std::ranges::count(project.load.files, "-") > 0)
+    return fail(Code::kInvalid, "a project is read in its directory, so it needs a file in place of standard input");
+  TRY(const compose::ProjectLocation location, compose::locate_project(project.load, compose::read_project_file));
+
+  compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
+  if (!options.shows_progress) ctx.progress = compose::ProgressMode::kQuiet;
+  return compose::run_interruptibly(location.name, options, [&](const compose::DeployOptions& interruptible) {
+    return deploy::deploy_project(ctx, location, project, interruptible);
+  });
+}
+
+}  // namespace
+
+CommandTable deploy_commands() {
+  static const Command kAll[] = {{"deploy", "", "[DIRECTORY]",
+                                  "Deploy a Compose project, and undo the deployment if it fails",
+                                  {kProjectDeploy}, run_deploy}};
+  return kAll;
+}
+
+}  // namespace panal::cli

@@ -1,0 +1,267 @@
+#include "cli/deploy/deployer.h"
+
+#include <fmt/core.h>
+
+#include <filesystem>
+
+#include "base/terminal_text.h"
+#include "cli/compose/swarm/leader_progress.h"
+#include "cli/deploy/home_session.h"
+#include "cli/deploy/report.h"
+#include "cli/deploy/swarm_part.h"
+#include "cli/home/disk_files.h"
+#include "cli/home/prepare.h"
+#include "cli/stack/revisions.h"
+#include "cli/stack/wait.h"
+#include "cli/swarm/private_swarm.h"
+#include "client/networks.h"
+#include "client/projects.h"
+#include "client/swarm.h"
+#include "model/stack_json.h"
+
+namespace panal::deploy {
+
+namespace {
+
+std::string relative_to(const std::string& directory, const std::string& path) {
+  return std::filesystem::path(path).lexically_relative(directory);
+}
+
+class ProjectDeployer {
+ public:
+  ProjectDeployer(const compose::Context& ctx, const compose::ProjectLocation& location,
+                  const ProjectOptions& project, const compose::DeployOptions& options)
+      : ctx_(ctx), location_(location), name_(location.name), project_(project), options_(options), api_(ctx.client, name_) {}
+
+  Result<int> run() {
+    TRYV(find_swarm());
+    const bool has_home = info_.home && info_.service_count > 0;
+    if (project_.has_no_home && has_home)
+      return fail(Code::kConflict, fmt::format("the home of {0} is node {1}: to deploy it without one, first run "
+                                               "\"panal stack rm {0}\"",
+                                               name_, info_.home->hostname));
+    const bool is_stack = !info_.home && info_.service_count > 0;
+    if (is_stack && !info_.is_swarm_project && !project_.has_no_home)
+      return fail(Code::kConflict, name_ + " is a stack, whose services all run in the swarm: add --swarm");
+    TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
+    if (project_.is_dry_run) return preview();
+    if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() && !has_swarm_services()) {
+      options_.report("The project is up to date.");
+      return 0;
+    }
+    return send();
+  }
+
+ private:
+  bool has_swarm_services() const { return info_.home && info_.service_count > info_.home->services.size(); }
+
+  Result<> confirm(const std::string& statement) const {
+    return project_.accepts_all ? Result<>{} : ask_to_continue({statement});
+  }
+
+  Result<> find_swarm() {
+    Result<client::ProjectInfo> info = api_.inspect();
+    if (!info && info.error().is(client::kUnknownRoute))
+      return fail(Code::kUnsupported, "panal deploy needs a daemon of Panal 0.19.0 or later");
+    TRY(local_, ctx_.client.swarm().local_node());
+    if (local_.state == "inactive" && project_.is_dry_run && project_.node.empty()) return {};
+    if (local_.state == "inactive" && project_.node.empty()) {
+      TRYV(confirm("This machine becomes a swarm of one node, which keeps the history and undoes a failed "
+                   "deployment. It opens no port until you add a node."));
+      TRYV(cli::create_private_swarm(ctx_.client));
+      TRY(local_, ctx_.client.swarm().local_node());
+      info = api_.inspect();
+    }
+    if (!info && local_.state == "active" && !local_.is_manager)
+      return fail(Code::kUnavailable, "this node is a worker: run the command on a manager, with --node " + local_.hostname);
+    TRY(info_, std::move(info));
+    return {};
+  }
+
+  // ---- Without a home
+
+  Result<> load_without_home() {
+    if (!project_.node.empty() || !project_.set_variables.empty() || !project_.removed_variables.empty())
+      return fail(Code::kInvalid, "--node, --env and --env-rm do not apply to a project without a home");
+    TRY(const compose::Project project, compose::load_local_project(project_.load, cli::print_stack_warning));
+    if (project.section("services").entries.empty()) return fail(Code::kInvalid, "no service selected");
+    const std::string repository = home::find_repository_root(project.dir);
+    compose::MachineFacts machine = home::read_machine_facts(ctx_);
+    machine.read_small_files = [root = repository.empty() ? project.dir : repository](const std::string& path) {
+      return home::read_small_files(root, path);
+    };
+    TRY(preparation_.places, compose::place_services(project, compose::ProjectForm::kOnlySwarm, machine));
+    swarm_.emplace(ctx_, project, preparation_, compose::ProjectForm::kOnlySwarm, project_.pulls, options_);
+    return project_.is_dry_run ? Result<>{} : swarm_->build_images();
+  }
+
+  // ---- With a home
+
+  Result<> choose_node() {
+    node_id_ = local_.node_id;
+    node_name_ = local_.hostname;
+    if (!project_.node.empty()) {
+      TRY(const client::NodeInfo node, ctx_.client.nodes().inspect(project_.node));
+      node_id_ = node.id;
+      node_name_ = node.hostname;
+    } else if (info_.home && !info_.home->node_id.empty()) {
+      node_id_ = info_.home->node_id;
+      node_name_ = info_.home->hostname;
+    } else if (info_.home && info_.service_count > 0) {
+      return fail(Code::kNotFound, fmt::format("the home of {}, node {}, is no longer in the swarm: choose another with --node",
+                                               name_, info_.home->hostname));
+    }
+    return {};
+  }
+
+  home::PrepareRequest make_request() const {
+    const compose::LoadOptions& load = project_.load;
+    home::PrepareRequest request{.project = name_,
+                                 .directory = location_.dir,
+                                 .directory_id = home::identify_directory(location_.dir),
+                                 .working_dir = relative_to(location_.dir, load.working_dir),
+                                 .profiles = load.profiles,
+                                 .set_variables = project_.set_variables,
+                                 .removed_variables = project_.removed_variables,
+                                 .is_dry_run = project_.is_dry_run,
+                                 .pulls = project_.pulls,
+                                 .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
+                                 .accepts_all = project_.accepts_all};
+    if (!load.files.empty() || load.environment.contains("COMPOSE_FILE"))
+      for (const std::string& file : location_.files) request.files.push_back(relative_to(location_.dir, file));
+    for (const std::string& file : location_.env_files) request.env_files.push_back(relative_to(location_.dir, file));
+    if (node_id_ != local_.node_id || !ctx_.client.address().host.starts_with("unix://")) return request;
+
+    request.environment = load.environment;
+    std::erase_if(*request.environment, [](const auto& entry) {
+      return entry.first == "COMPOSE_FILE" || entry.first == "COMPOSE_ENV_FILES" ||
+             to_utf8(entry.first + entry.second) != entry.first + entry.second;
+    });
+    request.default_environment = client::proxy_variables(ctx_.config, ctx_.client.address().host);
+    return request;
+  }
+
+  Result<> read_current_release() {
+    home::PrepareRequest& request = session_->request();
+    if (!info_.home) return {};
+    TRY(client::HomeReleaseInfo current, api_.read_release());
+    request.current = std::move(current.release);
+    request.current_containers = std::move(current.containers);
+    request.kept_origins = std::move(current.origins);
+    return {};
+  }
+
+  Result<> prepare() {
+    TRYV(read_current_release());
+    TRY(preparation_, session_->prepare());
+    TRY(content_, decode_json<compose::ReleaseContent>(preparation_.release.content));
+    for (const std::string& name : preparation_.missing_networks)
+      if (!ctx_.client.networks().inspect_raw(name, {.swarm_scope_only = true}))
+        return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
+    if (node_id_ == local_.node_id) preparation_.built_images.clear();  // The manager finds them by their tags.
+    TRY(const compose::Project project, compose::load_recorded_project(content_.inputs));
+    swarm_.emplace(ctx_, project, preparation_, compose::ProjectForm::kWithHome, project_.pulls, options_);
+    return {};
+  }
+
+  Result<> prepare_at_home() {
+    TRYV(choose_node());
+    session_.emplace(ctx_, location_, node_id_ == local_.node_id ? "" : node_id_, make_request());
+    Result<> prepared = prepare();
+    if (!prepared && string_at(ctx_.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "deploy")
+      return fail(Code::kForbidden, "containers on a node need an admin: add --swarm to deploy only swarm services");
+    TRYV(std::move(prepared));
+
+    for (const std::string& warning : preparation_.warnings) options_.warn(escape_control_characters(warning));
+    if (!options_.shows_progress && !project_.is_dry_run) return {};
+    cli::print_escaped_line(fmt::format("Project {} in {}:{}", name_, node_name_, content_.directory));
+    print_places(preparation_.places, node_name_);
+    print_home_changes(name_, preparation_);
+    return {};
+  }
+
+  std::string describe_move() const {
+    return fmt::format("The containers on {} are removed before those on {} start, and no undo brings them back.",
+                       info_.home->hostname, node_name_);
+  }
+
+  // The containers and the directory may have changed while another deployment had the turn.
+  Result<> prepare_again(const std::string& predecessor) {
+    const bool was_idle = info_.is_settled || info_.last_deployment.empty();
+    if (!session_ || (was_idle && predecessor == info_.last_deployment)) return {};
+    TRY(info_, api_.inspect());
+    return prepare();
+  }
+
+  // ---- The deployment
+
+  Result<int> preview() {
+    if (!session_) print_places(preparation_.places, node_name_);
+    compose::Plan plan;
+    if (local_.is_manager) {
+      TRY(plan, swarm_->preview(make_project_json()));
+    }
+    cli::print_plan(plan);
+    print_availability_advice(preparation_.places, node_name_);
+    if (session_ && session_->request().is_move) preparation_.questions.push_back(describe_move());
+    for (const std::string& question : preparation_.questions)
+      cli::print_escaped_line("The deployment would ask first: " + question);
+    if (std::ranges::any_of(plan, [](const auto& change) { return !change.error.empty() || !change.obstacle.empty(); }))
+      return fail(Code::kInvalid, "the swarm would reject a change, or could not run a task; nothing was changed");
+    const bool is_empty = compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
+    cli::print_escaped_line(is_empty ? "The deployment would change nothing." : "This was a dry run, so nothing was changed.");
+    return 0;
+  }
+
+  Json make_project_json() const {
+    if (!session_) return JsonObject();
+    const bool is_moving = session_->request().is_move && project_.is_dry_run;
+    return JsonObject{{"NodeID", is_moving && !info_.home->node_id.empty() ? info_.home->node_id : node_id_},
+                      {"Release", to_json(preparation_.release)},
+                      {"Present", preparation_.present ? to_json(*preparation_.present) : nullptr},
+                      {"Steps", to_json(swarm_->home_steps())}};
+  }
+
+  Result<int> send() {
+    const bool is_move = session_ && session_->request().is_move;
+    if (is_move) TRYV(confirm(describe_move()));
+    compose::Turn turn(ctx_.client, name_, options_);
+    TRYV(turn.wait());
+    if (is_move) {
+      TRY(const auto warnings, api_.remove_home());
+      for (const std::string& warning : warnings) options_.warn(warning);
+    } else {
+      TRYV(prepare_again(turn.predecessor().value_or("")));
+    }
+    compose::DeployOptions options = options_;
+    options.project = make_project_json();
+    TRY(const compose::ProjectSteps made, swarm_->make_steps(options.project));
+    TRY(const bool has_turn, turn.renew());
+    if (!has_turn) return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
+    TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
+    return outcome ? Result<int>(outcome->exit_code) : fail(Code::kConflict, "another deployment has come first");
+  }
+
+  const compose::Context& ctx_;
+  const compose::ProjectLocation& location_;
+  const std::string& name_;
+  const ProjectOptions& project_;
+  const compose::DeployOptions& options_;
+  const client::ProjectApi api_;
+  client::LocalNodeInfo local_;
+  client::ProjectInfo info_;
+  std::string node_id_, node_name_;     // of the home
+  std::optional<HomeSession> session_;  // unset without a home
+  home::Preparation preparation_;
+  compose::ReleaseContent content_;
+  std::optional<SwarmPart> swarm_;
+};
+
+}  // namespace
+
+Result<int> deploy_project(const compose::Context& ctx, const compose::ProjectLocation& location,
+                           const ProjectOptions& project, const compose::DeployOptions& options) {
+  return ProjectDeployer(ctx, location, project, options).run();
+}
+
+}  // namespace panal::deploy

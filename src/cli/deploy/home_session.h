@@ -1,0 +1,32 @@
+// Has a project's home prepare a release. It sends the files, the credentials and the answers that the node
+// asks for.
+#pragma once
+#include "cli/compose/operations/context.h"
+#include "cli/deploy/upload.h"
+
+namespace panal::deploy {
+
+// Fails unless the user agrees at a terminal.
+Result<> ask_to_continue(const std::vector<std::string>& statements);
+
+class HomeSession {
+ public:
+  // An empty `node_id` selects the daemon that the client is connected to.
+  HomeSession(const compose::Context& ctx, compose::ProjectLocation location, const std::string& node_id,
+              home::PrepareRequest request);
+
+  // The members that come from the swarm may change between two preparations.
+  home::PrepareRequest& request() { return request_; }
+  Result<home::Preparation> prepare();
+
+ private:
+  Result<home::Preparation> send() const;
+
+  const compose::Context& ctx_;
+  const compose::ProjectLocation location_;
+  const std::string path_;
+  home::PrepareRequest request_;
+  std::optional<LocalCopy> copy_;
+};
+
+}  // namespace panal::deploy

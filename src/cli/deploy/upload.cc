@@ -1,0 +1,123 @@
+#include "cli/deploy/upload.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/path.h"
+#include "cli/home/disk_files.h"
+#include "client/process.h"
+
+namespace panal::deploy {
+
+namespace fs = std::filesystem;
+
+// With `is_quiet`, Git's own message is not shown.
+static Result<std::string> run_git(const std::string& root, std::vector<std::string> arguments, bool is_quiet = false) {
+  arguments.insert(arguments.begin(), {"git", "-C", root});
+  const auto run = client::capture_output(
+      {.argv = arguments, .stderr_fd = is_quiet ? client::kNullStream : client::kInheritStream});
+  if (!run && run.error().code == Code::kNotFound)
+    return fail(Code::kNotFound, "the project is in a Git repository, so sending it needs the program git");
+  if (run && run->exit.code != 0) return fail(Code::kInternal, "git cannot read the repository " + root);
+  TRYV(run);
+  return run->output;
+}
+
+static std::string describe_copy(const std::string& directory) {
+  std::array<char, 256> host{};
+  (void)::gethostname(host.data(), host.size() - 1);  // The name only labels the copy.
+  return host.data() + (":" + directory);
+}
+
+// Clones of a repository may be in directories with any name.
+static std::string name_repository(const std::string& root) {
+  std::string url(trim(run_git(root, {"config", "remote.origin.url"}, /*is_quiet=*/true).value_or(root)));
+  while (url.ends_with('/')) url.pop_back();
+  if (url.ends_with(".git")) url.resize(url.size() - 4);
+  return url.substr(url.find_last_of("/:") + 1);
+}
+
+Result<> LocalCopy::add_file(const std::string& path) {
+  if (upload_.versions.size() >= home::kMaxSentFiles)
+    return fail(Code::kTooLarge, fmt::format("{} has more than {} files{}", root_, home::kMaxSentFiles,
+                                             upload_.is_git ? "" : ": track the project's own with Git"));
+  const home::DiskFile file = home::read_disk_file(root_ + "/" + path);
+  if (file.version.empty() || path != to_utf8(path)) return {};
+  upload_.versions[path] = file.version;
+  const bool is_link = compose::kind_of(file.version) == compose::FileKind::kLink;
+  return is_link ? add_contents({path}) : Result<>{};
+}
+
+Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location) {
+  TRY(const std::string listed, run_git(root_, {"ls-files", "-z", "--recurse-submodules"}));
+  const std::vector<std::string> paths = split(listed, '\0');
+  const std::string main_file = clean_path(fs::path(location.files.front()).lexically_relative(root_).string());
+  if (std::ranges::count(paths, main_file) == 0)
+    return fail(Code::kInvalid, "only files that Git tracks are sent to the node: run \"git add " +
+                                    location.files.front() + "\", and add the files that it mounts");
+  for (const std::string& path : paths)
+    if (!path.empty()) TRYV(add_file(path));
+
+  upload_.is_git = true;
+  upload_.repository = name_repository(root_);
+  upload_.subdirectory = clean_path(location.dir.substr(root_.size()));
+  // A repository without a commit has neither of these.
+  const std::vector<std::string> head =
+      split(trim(run_git(root_, {"log", "-1", "--format=%h %ct"}, /*is_quiet=*/true).value_or("")), ' ');
+  const std::string edited = run_git(root_, {"diff", "-z", "--name-only", "HEAD"}, /*is_quiet=*/true).value_or(listed);
+  if (head.size() == 2) upload_.origin = {upload_.origin.copy + " at commit " + head[0], parse_int(head[1]).value_or(0)};
+  for (const std::string& path : split(edited, '\0'))
+    if (!path.empty()) upload_.origin.time = std::max(upload_.origin.time, home::read_modification_time(root_ + "/" + path));
+  return {};
+}
+
+Result<> LocalCopy::list_all_files(const compose::ProjectLocation& location) {
+  std::error_code error;
+  for (auto entry = fs::recursive_directory_iterator(root_, error); !error && entry != fs::end(entry);
+       entry.increment(error)) {
+    const bool is_directory = entry->is_directory(error) && !entry->is_symlink(error);
+    const bool is_readable = ::access(entry->path().c_str(), R_OK | X_OK) == 0;
+    if (is_directory && !is_readable) entry.disable_recursion_pending();
+    if (is_directory ? !is_readable : !entry->is_socket(error))
+      TRYV(add_file(entry->path().string().substr(root_.size() + 1)));
+    error.clear();
+  }
+  if (error) return fail(sys_error(error.value(), "read", root_));
+  for (const std::string& path : location.files)
+    upload_.origin.time = std::max(upload_.origin.time, home::read_modification_time(path));
+  return {};
+}
+
+Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location) {
+  LocalCopy copy;
+  const std::string repository = home::find_repository_root(location.dir);
+  copy.root_ = repository.empty() ? location.dir : repository;
+  copy.upload_.origin.copy = describe_copy(location.dir);
+  TRYV(repository.empty() ? copy.list_all_files(location) : copy.list_tracked_files(location));
+  // The node is sure to ask for these.
+  for (const std::string& file : location.files)
+    if (const std::string path = fs::path(file).lexically_relative(copy.root_); copy.upload_.versions.contains(path))
+      TRYV(copy.add_contents({path}));
+  return copy;
+}
+
+Result<> LocalCopy::add_contents(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    const auto listed = upload_.versions.find(path);
+    if (listed == upload_.versions.end())
+      return fail(Code::kInvalid, "the node asks for a file that is not the project's: " + path);
+    if (upload_.contents.contains(compose::digest_of(listed->second))) continue;
+    const home::DiskFile file = home::read_disk_file(root_ + "/" + path);
+    content_bytes_ += file.content.size();
+    if (content_bytes_ > home::kMaxSentBytes)
+      return fail(Code::kTooLarge, fmt::format("the files that the project mounts and builds from exceed {} MiB, at {}",
+                                               home::kMaxSentBytes >> 20, path));
+    upload_.contents[compose::digest_of(listed->second)] = base64_encode(file.content);
+  }
+  return {};
+}
+
+}  // namespace panal::deploy

@@ -1,0 +1,11 @@
+// The hidden command `panal __home SOCKET DATA_ROOT prepare|converge`, which the daemon runs at a project's
+// home. It reads a request from standard input, prints its progress, and writes the response to descriptor 3.
+#pragma once
+#include <span>
+#include <string>
+
+namespace panal::home {
+
+int run_home_agent(const std::string& bin_dir, std::span<const std::string> arguments);
+
+}  // namespace panal::home

@@ -1,0 +1,175 @@
+#include "cli/home/capture.h"
+
+#include <algorithm>
+
+#include "cli/compose/operations/converger.h"
+#include "client/networks.h"
+#include "compose/plan/labels.h"
+#include "sys/tls/sha256_digest.h"
+
+namespace panal::home {
+
+using compose::CapturedContainer;
+using compose::ProjectContainer;
+
+static JsonObject capture_endpoint(const Json& endpoint, const std::string& short_id) {
+  JsonObject out;
+  for (const char* key : {"IPAMConfig", "Links", "DriverOpts", "GwPriority"})
+    if (const Json* value = find_at(endpoint, {key})) out[key] = *value;
+  std::vector<std::string> aliases = strings_at(endpoint, {"Aliases"});
+  std::erase(aliases, short_id);
+  out["Aliases"] = to_json(aliases);
+  // A generated address may belong to another container by then.
+  if (!string_at(endpoint, {"IPAMConfig", "IPv4Address"}).empty())
+    out["MacAddress"] = string_at(endpoint, {"MacAddress"});
+  return out;
+}
+
+// The new container must get the same anonymous volumes.
+static JsonArray capture_mounts(const Json& inspected, const std::map<std::string, std::string>& anonymous) {
+  JsonArray mounts;
+  for (const Json& mount : array_at(inspected, {"HostConfig", "Mounts"}))
+    if (!anonymous.contains(string_at(mount, {"Target"}))) mounts.push_back(mount);
+  const std::vector<std::string> binds = strings_at(inspected, {"HostConfig", "Binds"});
+  for (const auto& [target, volume] : anonymous)
+    if (std::ranges::none_of(binds, [&volume](const std::string& bind) { return bind.starts_with(volume); }))
+      mounts.push_back(JsonObject{{"Type", "volume"}, {"Source", volume}, {"Target", target}});
+  return mounts;
+}
+
+static Result<std::string> capture_request(const compose::Context& ctx, const Json& inspected,
+                                           const compose::ContainersByService& all) {
+  const std::string id = string_at(inspected, {"Id"}), short_id = id.substr(0, compose::kReplacedIdLength);
+  TRY(const auto anonymous, compose::list_anonymous_volumes(ctx, id));
+  JsonObject body = object_at(inspected, {"Config"}), host = object_at(inspected, {"HostConfig"}), endpoints;
+  const std::string mode = string_at(host, {"NetworkMode"});
+  if (string_at(body, {"Hostname"}) == short_id || mode.starts_with("container:")) body.erase("Hostname");
+  if (mode.starts_with("container:")) body.erase("ExposedPorts");
+  body.erase("MacAddress");
+  host["Mounts"] = capture_mounts(inspected, anonymous);
+  for (const auto& [network, endpoint] : object_at(inspected, {"NetworkSettings", "Networks"}))
+    endpoints[network] = capture_endpoint(endpoint, short_id);
+  body["NetworkingConfig"] = JsonObject{{"EndpointsConfig", std::move(endpoints)}};
+  body[compose::kImageIdKey] = string_at(inspected, {"Image"});
+
+  // A container whose namespace or volumes it shares may get another ID.
+  std::string text = dump(host);
+  for (const auto& [service, containers] : all)
+    for (const ProjectContainer& other : containers)
+      for (size_t at = text.find(other.id); at != text.npos; at = text.find(other.id))
+        text.replace(at, other.id.size(), other.name);
+  TRY(body["HostConfig"], parse_json(text));
+  return dump(body);
+}
+
+static std::string capture_network(const Json& inspected) {
+  JsonObject body;
+  for (const char* key :
+       {"Name", "Driver", "Internal", "Attachable", "EnableIPv4", "EnableIPv6", "IPAM", "Options", "Labels"})
+    if (const Json* value = find_at(inspected, {key})) body[key] = *value;
+  return dump(body);
+}
+
+Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx, const std::string& project,
+                                                    const compose::ContainersByService& containers,
+                                                    compose::ReleaseContent& content) {
+  std::vector<HomeService> services;
+  content.containers.emplace();
+  for (const auto& [name, replicas] : containers) {
+    HomeService& service = services.emplace_back(HomeService{.name = name, .replicas = 0});
+    for (const ProjectContainer& container : replicas) {
+      TRY(const Json inspected, ctx.client.containers().inspect_raw(container.id));
+      TRY(std::string request, capture_request(ctx, inspected, containers));
+      service.image = string_at(inspected, {"Config", "Image"});
+      service.image_id = string_at(inspected, {"Image"});
+      service.fingerprint = sha256_hex(service.fingerprint + container.hash + service.image_id);
+      service.replicas += container.is_active() ? 1 : 0;
+      service.has_writable_mount |= std::ranges::any_of(array_at(inspected, {"Mounts"}),
+                                                        [](const Json& mount) { return bool_at(mount, {"RW"}); });
+      content.containers->push_back({container.name, name, service.image_id, std::move(request), container.is_active()});
+    }
+  }
+
+  content.networks.clear();
+  TRY(const auto networks, ctx.client.networks().list(compose::project_filter(project)));
+  for (const client::NetworkSummary& network : networks) {
+    if (network.scope == "swarm") continue;
+    TRY(const Json inspected, ctx.client.networks().inspect_raw(network.id));
+    content.networks[network.name] = capture_network(inspected);
+  }
+  return services;
+}
+
+// The containers on a replaced network then lack it, so they are replaced too.
+static Result<> restore_network(const compose::Context& ctx, const compose::Project& project,
+                                const std::string& name, const std::string& request) {
+  TRY(const Json body, parse_json(request));
+  const auto existing = ctx.client.networks().inspect(name);
+  if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
+  if (existing) {
+    if (compose::label_value(existing->labels, compose::label::kConfigHash) ==
+        string_at(body, {"Labels", compose::label::kConfigHash}))
+      return {};
+    TRY(const auto containers, compose::list_project_containers(ctx, project.name));
+    for (const ProjectContainer& container : containers) {
+      if (std::ranges::count(container.networks, name) == 0) continue;
+      TRYV(compose::stop_container(ctx, project, container, {}));
+      TRYV(ctx.client.networks().disconnect(name, container.id, /*force=*/true));
+    }
+    TRYV(ctx.client.networks().remove(name));
+  }
+  TRYV(ctx.client.networks().create(body.get_object()));
+  return {};
+}
+
+static bool is_same_container(const ProjectContainer& found, const CapturedContainer& captured, const Json& body) {
+  const auto has_network = [&found](const auto& endpoint) {
+    return std::ranges::count(found.networks, std::string(endpoint.key())) > 0;
+  };
+  return found.service == captured.service && found.actual_image_id == captured.image_id &&
+         found.hash == string_at(body, {"Labels", compose::label::kConfigHash}) &&
+         std::to_string(found.number) == string_at(body, {"Labels", compose::label::kContainerNumber}) &&
+         std::ranges::all_of(object_at(body, {"NetworkingConfig", "EndpointsConfig"}), has_network);
+}
+
+Result<> restore_containers(const compose::Context& ctx, const compose::Project& project,
+                            const compose::ReleaseContent& content, const std::vector<std::string>& services) {
+  for (const auto& [name, request] : content.networks) TRYV(restore_network(ctx, project, name, request));
+  TRY(std::vector<ProjectContainer> others, compose::list_project_containers(ctx, project.name));
+  std::erase_if(others, [&services](const ProjectContainer& container) {
+    return container.is_one_off || std::ranges::count(services, container.service) == 0;
+  });
+
+  std::vector<std::pair<const CapturedContainer*, Json>> missing;
+  std::map<std::string, std::string> renamed;  // by ID
+  for (const CapturedContainer& captured : *content.containers) {
+    if (std::ranges::count(services, captured.service) == 0) continue;
+    TRY(Json body, parse_json(captured.request));
+    const auto kept = std::ranges::find_if(
+        others, [&](const ProjectContainer& found) { return is_same_container(found, captured, body); });
+    if (kept == others.end()) {
+      missing.emplace_back(&captured, std::move(body));
+      continue;
+    }
+    if (kept->name != captured.name) renamed[kept->id] = captured.name;
+    if (!captured.was_started) TRYV(compose::stop_container(ctx, project, *kept, {}));
+    others.erase(kept);
+  }
+  TRYV(compose::stop_dependents_first(ctx, project, others, {}));
+  TRYV(compose::remove_containers(ctx, others));
+  for (const auto& [id, name] : renamed) TRYV(ctx.client.containers().rename(id, name));
+
+  // A container that refers to another one can be created only after it.
+  while (!missing.empty()) {
+    Result<client::WriteResult> failure;
+    const size_t created = std::erase_if(missing, [&](const auto& entry) {
+      const auto result = ctx.client.containers().create(entry.second.get_object(), entry.first->name);
+      if (!result) failure = result;
+      return result.has_value();
+    });
+    if (created == 0) return fail(failure.error());
+  }
+  return {};
+}
+
+}  // namespace panal::home

@@ -1,0 +1,78 @@
+#include "cli/home/file_update.h"
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "compose/spec/scalars.h"
+
+namespace panal::home {
+
+bool FileUpdate::restarts(const std::string& root, const std::vector<std::string>& mounted) const {
+  // A container that mounts the whole host, such as a monitor, does not depend on the project's files.
+  return std::ranges::any_of(mounted, [&](const std::string& source) {
+    for (auto file = files.lower_bound(source); file != files.end() && file->first.starts_with(source); ++file)
+      if (file->second.restarts && is_within(file->first, source) && is_within(source, root)) return true;
+    return false;
+  });
+}
+
+Result<FileUpdate> plan_file_update(const FileTarget& target, const FileLedger& ledger) {
+  compose::FileManifest wanted = target.manifest;
+  for (const auto& [path, record] : ledger.files)
+    if (!record.version.empty()) wanted.try_emplace(path);
+
+  FileUpdate update;
+  for (const auto& [path, file] : wanted) {
+    if (!is_within(path, target.root)) continue;
+    const auto record = ledger.files.find(path);
+    const std::string found = read_disk_file(path).version;
+    FileUpdate::Entry& entry = update.files[path] = {
+        compose::plan_file(file, record == ledger.files.end() ? compose::FileRecord() : record->second, found,
+                           target.direction, is_within(path, target.directory)),
+        found};
+    if (!entry.is_changed()) continue;
+    if (found == compose::kOpaqueVersion)
+      return fail(Code::kConflict, "cannot replace " + path + ", because Panal could not keep a copy of it");
+    TRYV(check_stays_below(target.root, path));
+  }
+  return update;
+}
+
+Result<> begin_file_update(const ProjectStore& store, const FileUpdate& update, FileLedger& ledger) {
+  for (const auto& [path, entry] : update.files) {
+    if (entry.saves_copy) {
+      const DiskFile replaced = read_disk_file(path);
+      if (replaced.version != entry.found) return fail(Code::kConflict, path + " is being changed");
+      const std::string copy = store.name_saved_copy(path, replaced.version);
+      TRYV(store.add_content(replaced.content));
+      TRYV(make_dirs(compose::parent_dir(copy)));
+      TRYV(write_file_atomic(copy, replaced.content));
+    }
+    if (entry.is_changed() && !entry.on_disk.empty()) TRYV(store.read_content(compose::digest_of(entry.on_disk)));
+    if (entry.is_changed()) ledger.pending[path] = entry.on_disk;
+    if (!entry.record.version.empty() || !entry.record.variants.empty())
+      ledger.files[path] = entry.record;
+    else
+      ledger.files.erase(path);
+  }
+  return {};
+}
+
+Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
+  if (ledger.pending.empty()) return {};
+  // A removed file may make room for a directory.
+  Result<> result;
+  for (const bool is_removal : {true, false})
+    for (const auto& [path, version] : ledger.pending) {
+      if (version.empty() != is_removal) continue;
+      const Result<std::string> content = is_removal ? "" : store.read_content(compose::digest_of(version));
+      const Result<> written = content ? write_disk_file(ledger.root, path, {version, *content}) : fail(content.error());
+      if (result) result = written;
+    }
+  // A write that has failed must not block the undo.
+  ledger.pending.clear();
+  TRYV(store.write_ledger(ledger));
+  return result;
+}
+
+}  // namespace panal::home

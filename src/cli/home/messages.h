@@ -1,0 +1,128 @@
+// What `panal deploy` asks of the client at a project's home, and its response. The two may run different
+// releases, so the JSON keys are frozen.
+#pragma once
+#include "compose/deploy/placement.h"
+#include "compose/deploy/release.h"
+#include "model/home_json.h"
+
+namespace panal::home {
+
+using compose::Variables;
+
+constexpr size_t kMaxSentFiles = 100'000, kMaxSentBytes = 128 << 20;
+
+// The sender's copy of the project. It has the content of only those files that the home has asked for.
+struct Upload {
+  bool is_git = false;
+  std::string repository = {};    // its name
+  std::string subdirectory = {};  // of the project, below the root
+  compose::ReleaseOrigin origin = {};
+  std::map<std::string, std::string> versions = {};  // by the path below the root
+  std::map<std::string, std::string> contents = {};  // in base64, by digest
+};
+
+struct PrepareRequest {
+  std::string project = {};
+  std::string directory = {}, directory_id = {};  // of the sender; see identify_directory()
+  // The paths are relative to that directory.
+  std::string working_dir = {};
+  std::vector<std::string> files = {}, env_files = {}, profiles = {};
+  std::optional<Variables> environment = {};  // only from a sender that may be at home
+  Variables default_environment = {};
+  Variables set_variables = {};
+  std::vector<std::string> removed_variables = {};
+  bool is_dry_run = false, pulls = false;
+  bool is_move = false;  // The current release is at another home.
+  bool accepts_all = false;
+  std::vector<std::string> accepted = {};  // questions
+
+  // These three come from the swarm.
+  HomeRelease current = {};
+  std::vector<std::string> current_containers = {};
+  std::vector<std::string> kept_origins = {};
+
+  std::optional<Upload> upload = {};
+  std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
+};
+
+struct ContainerChange {
+  std::string action = {}, service = {};  // The action is a verb for the user, such as "recreate".
+  std::string image = {};                 // of a new service
+  std::vector<compose::FieldChange> fields = {};
+};
+
+struct Preparation {
+  // If one of these is set, the sender has to repeat its request.
+  bool needs_upload = false, needs_credentials = false;
+  std::vector<std::string> needed_files = {}, questions = {};
+
+  HomeRelease release = {};
+  std::optional<HomeRelease> present = {};
+  compose::ProjectPlaces places = {};
+  std::map<std::string, std::string> swarm_files = {};  // the content of secrets and configs, in base64
+  std::map<std::string, std::string> built_images = {};  // the IDs, by swarm service
+  std::vector<std::string> missing_networks = {};        // external ones, which the swarm may have
+  std::vector<ContainerChange> changes = {};
+  std::vector<std::string> file_changes = {}, warnings = {};
+  bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
+};
+
+template <class A>
+void fields(A& a, Upload& upload) {
+  a("Git", upload.is_git);
+  a("Repository", upload.repository);
+  a("Subdirectory", upload.subdirectory);
+  a("Origin", upload.origin);
+  a("Versions", upload.versions);
+  a("Contents", upload.contents);
+}
+template <class A>
+void fields(A& a, PrepareRequest& request) {
+  a("Project", request.project);
+  a("Directory", request.directory);
+  a("DirectoryID", request.directory_id);
+  a("WorkingDir", request.working_dir);
+  a("Files", request.files);
+  a("EnvFiles", request.env_files);
+  a("Profiles", request.profiles);
+  a("Environment", request.environment);
+  a("DefaultEnvironment", request.default_environment);
+  a("SetVariables", request.set_variables);
+  a("RemovedVariables", request.removed_variables);
+  a("DryRun", request.is_dry_run);
+  a("Pull", request.pulls);
+  a("Move", request.is_move);
+  a("AcceptAll", request.accepts_all);
+  a("Accepted", request.accepted);
+  a("Current", request.current);
+  a("CurrentContainers", request.current_containers);
+  a("KeptOrigins", request.kept_origins);
+  a("Upload", request.upload);
+  a("Credentials", request.credentials);
+}
+template <class A>
+void fields(A& a, ContainerChange& change) {
+  a("Action", change.action);
+  a("Service", change.service);
+  a("Image", change.image);
+  a("Fields", change.fields);
+}
+template <class A>
+void fields(A& a, Preparation& preparation) {
+  a("NeedsUpload", preparation.needs_upload);
+  a("NeedsCredentials", preparation.needs_credentials);
+  a("NeededFiles", preparation.needed_files);
+  a("Questions", preparation.questions);
+  a("Release", preparation.release);
+  a("Present", preparation.present);
+  a("Places", preparation.places);
+  a("SwarmFiles", preparation.swarm_files);
+  a("BuiltImages", preparation.built_images);
+  a("MissingNetworks", preparation.missing_networks);
+  a("Changes", preparation.changes);
+  a("FileChanges", preparation.file_changes);
+  a("Warnings", preparation.warnings);
+  a("Unchanged", preparation.is_unchanged);
+}
+
+}  // namespace panal::home

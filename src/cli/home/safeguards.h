@@ -1,0 +1,26 @@
+// Finds what makes a deployment likely to be a mistake. Some of that fails it, and a person has to confirm the
+// rest.
+#pragma once
+#include "cli/home/sent_files.h"
+#include "cli/home/survey.h"
+
+namespace panal::home {
+
+struct Candidate {
+  const PrepareRequest& request;
+  const HomeSurvey& survey;
+  const compose::Project& project;
+  const compose::ReleaseContent& content;
+  const compose::ProjectPlaces& places;
+  const SentFiles* sent;  // null if the sender is at home
+};
+
+// Fails for a variable that has become unset, and for a move that would leave data behind.
+Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate);
+// Fails if a relative mount leaves a root that Panal has created.
+Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const std::string& directory,
+                                   const std::string& root);
+// Each is a statement, to which the user responds with yes or no.
+std::vector<std::string> find_questions(const compose::Context& ctx, const Candidate& candidate);
+
+}  // namespace panal::home

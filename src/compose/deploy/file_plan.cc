@@ -1,0 +1,39 @@
+#include "compose/deploy/file_plan.h"
+
+namespace panal::compose {
+
+// The first row that applies decides.
+static std::string choose_version(const WantedFile& wanted, const FileRecord& record, const std::string& on_disk,
+                                  FileDirection direction, bool may_delete) {
+  const bool is_forward = direction == FileDirection::kForward;
+  if (wanted.is_seed) return is_forward && on_disk.empty() ? wanted.version : on_disk;
+  if (wanted.version == record.version)
+    return is_forward && !wanted.version.empty() && (wanted.is_input || on_disk.empty()) ? wanted.version : on_disk;
+  if (!is_forward && record.variants.contains(wanted.version)) return record.variants.at(wanted.version);
+  if (!wanted.version.empty()) return wanted.version;
+  return may_delete && record.is_written && on_disk == record.version ? "" : on_disk;
+}
+
+FileOutcome plan_file(const WantedFile& wanted, FileRecord record, const std::string& on_disk,
+                      FileDirection direction, bool may_delete) {
+  FileOutcome outcome{choose_version(wanted, record, on_disk, direction, may_delete)};
+  if (wanted.is_seed) return outcome;
+  const bool is_changed = outcome.on_disk != on_disk, is_new_version = wanted.version != record.version;
+  const bool is_foreign = !on_disk.empty() && on_disk != record.version;
+  outcome.saves_copy = is_changed && is_foreign;
+  // Another project, or an attempt that was interrupted, may have written the file already.
+  outcome.restarts = is_changed || (is_new_version && !record.version.empty() && !wanted.version.empty());
+
+  if (is_changed && is_foreign)
+    record.variants[record.version] = on_disk;
+  else if (is_new_version && is_foreign && record.version.empty())
+    record.variants[""] = on_disk;
+  else if (is_changed && is_new_version)
+    record.variants.erase(record.version);
+  record.is_written |= is_changed;
+  record.version = wanted.version;
+  outcome.record = std::move(record);
+  return outcome;
+}
+
+}  // namespace panal::compose

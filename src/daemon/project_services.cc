@@ -1,0 +1,148 @@
+#include "daemon/project_services.h"
+
+#include <signal.h>
+
+#include <algorithm>
+
+#include "agent/fact_source.h"
+#include "agent/facts/container_facts.h"
+#include "container/lifecycle/health.h"
+#include "node/swarm_node.h"
+#include "sys/loop/async_fd.h"
+#include "sys/process/spawn.h"
+#include "sys/process/unpack_process.h"
+
+namespace panal {
+
+static constexpr size_t kMaxHomeResponseBytes = 64 << 20;
+
+ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server,
+                                 FactSource& facts, const std::string& program_dir)
+    : loop_(loop),
+      options_(options),
+      deps_(api.deps()),
+      http_(server),
+      facts_(facts),
+      client_path_(program_dir + "/panal"),
+      server_({loop, deps_.swarm.transport(), [this] { return deps_.swarm.node_id(); },
+               [this](const Peer& peer) { return check_permitted(peer.node_id == deps_.swarm.node_id()); },
+               std::bind_front(&ProjectServices::carry_out, this), std::bind_front(&ProjectServices::observe, this)}) {
+  const auto prepare = [this](ApiDeps&, Call& call) { return handle_prepare(call); };
+  api.route("POST", "/panal/projects/prepare", Access::kAdmin, prepare);
+  api.route("POST", "/panal/nodes/{}/projects/prepare", Access::kAdmin, prepare, RouteScope::kSwarmNodes);
+}
+
+// On such a node, a manager's services are not root, so its projects must not be either.
+Result<> ProjectServices::check_permitted(bool is_own_request) const {
+  if (is_own_request || std::ranges::count(deps_.system_info.security_options, "name=userns") == 0) return {};
+  return fail(Code::kForbidden, "node " + deps_.system_info.node_name +
+                                    " uses userns-remap, so other managers may not deploy containers to it");
+}
+
+// Reads all of the input even if the client has exited, because a sender reads the response only afterwards.
+static Task<void> feed_home_client(AsioLoop& loop, Fd pipe, Source input) {
+  FdStream stream(loop, std::move(pipe));
+  for (auto chunk = co_await input(); chunk && !chunk->empty(); chunk = co_await input())
+    (void)co_await stream.write(*chunk);
+}
+
+static Task<void> forward_home_output(AsioLoop& loop, Fd pipe, Sink output) {
+  FdStream stream(loop, std::move(pipe));
+  std::string chunk(16 << 10, '\0');
+  for (auto size = co_await stream.read(chunk); size && *size > 0; size = co_await stream.read(chunk))
+    if (output) (void)co_await output(std::string_view(chunk).substr(0, *size));  // A closed connection cancels.
+}
+
+Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output, CancelToken& cancel) {
+  if (!is_listening_) {
+    CO_TRY(Fd socket, listen_unix(home_socket_path(options_), 0600, /*group=*/""));
+    http_.listen(std::move(socket), HttpServer::Origin::kLocal);
+    is_listening_ = true;
+  }
+  CO_TRY(auto in, make_pipe());
+  CO_TRY(auto out, make_pipe());
+  CO_TRY(auto result, make_pipe());
+  const SpawnOptions options{
+      .argv = {client_path_, "__home", home_socket_path(options_), options_.data_root, std::move(mode)},
+      .cwd = "/",
+      .new_process_group = true,
+      .fds = {{in.first.get(), 0}, {out.second.get(), 1}, {out.second.get(), 2}, {result.second.get(), 3}}};
+  CO_TRY(const int pid, spawn(options));
+  for (Fd* end : {&in.first, &out.second, &result.second}) end->reset();
+
+  std::string response;
+  Scope scope;
+  cancel.on_cancel(&scope, [pid] { ::kill(-pid, SIGKILL); });
+  scope.spawn(feed_home_client(loop_, std::move(in.second), std::move(input)));
+  scope.spawn(forward_home_output(loop_, std::move(out.first), std::move(output)));
+  scope.spawn(collect_program_output(loop_, std::move(result.first), response, kMaxHomeResponseBytes));
+  const Result<int> status = co_await wait_status(loop_, pid);
+  cancel.remove_callback(&scope);
+  co_await scope.join();
+  CO_TRYV(status);
+  if (*status != 0) co_return fail(Code::kInternal, "the client on the node has exited with code " + std::to_string(*status));
+  co_return response;
+}
+
+// The response has the client's output, a null byte, and its result.
+Task<Result<>> ProjectServices::handle_prepare(Call& call) {
+  CO_TRYV(check_permitted(call.node_id.empty()));
+  CancelToken abandoned;
+  std::shared_ptr<CancelToken> disconnected;
+  const Source input = [&]() -> Task<Result<std::string>> {
+    Result<std::string> chunk = co_await call.http.read_body();
+    if (chunk && !chunk->empty()) co_return chunk;
+    disconnected = call.cancel_on_disconnect();
+    disconnected->on_cancel(&abandoned, [&abandoned] { abandoned.cancel(); });
+    co_return chunk;
+  };
+  const Sink write = [&call](std::string_view data) -> Task<Result<>> {
+    if (!call.http.has_started()) CO_TRYV(co_await call.http.begin_chunked(200, "application/octet-stream"));
+    co_return co_await call.http.write(data);
+  };
+  const Sink write_output = [&write](std::string_view data) -> Task<Result<>> {
+    std::string text(data);
+    std::ranges::replace(text, '\0', ' ');
+    co_return co_await write(text);
+  };
+  const Result<std::string> response = co_await run_client("prepare", input, write_output, abandoned);
+  if (disconnected) disconnected->remove_callback(&abandoned);
+  CO_TRYV(co_await write('\0' + (response ? *response : dump(JsonObject{{"Error", response.error().message}}))));
+  co_return co_await call.http.end_chunked();
+}
+
+Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel) {
+  const auto response = co_await run_client("converge", single_chunk_source(encode_json(order)), nullptr, *cancel);
+  const auto result = response ? decode_json<stacks::HomeResult>(*response) : fail(response.error());
+  co_await facts_.refresh();
+  co_return result ? *result : stacks::HomeResult{result.error().message};
+}
+
+// The facts may lag, and lack a container that has never started, so the record decides whether it is up.
+std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& project) const {
+  static const std::vector<ContainerFacts> kNone;
+  const std::vector<ContainerFacts>& known = facts_.current() ? facts_.current()->containers : kNone;
+  std::vector<stacks::HomeContainer> containers;
+  for (const auto& [id, live] : deps_.containers.all()) {
+    const Container& record = live->record;
+    const auto label = [&record](const char* name) {
+      const auto found = record.config.labels.find(std::string("com.docker.compose.") + name);
+      return found == record.config.labels.end() ? std::string() : found->second;
+    };
+    if (label("project") != project || label("oneoff") != "False" || !is_standalone_workload(record)) continue;
+
+    stacks::HomeContainer& container = containers.emplace_back();
+    const auto found = std::ranges::find(known, id, &ContainerFacts::id);
+    container.facts = found != known.end() ? *found : make_container_facts(record, live->memory, {}, {}).value_or(ContainerFacts());
+    if (container.facts.id.empty()) container.facts.status = ContainerStatus::kStopped;
+    container.facts.id = id;
+    container.facts.service = label("service");
+    container.is_up = is_up(record.state.phase);
+    container.has_health_check = has_health_check(record);
+    container.uptime = container.is_up ? (loop_.wall_now() - record.state.started_at).count() : 0;
+    container.restarts = static_cast<uint64_t>(record.restart_count);
+  }
+  return containers;
+}
+
+}  // namespace panal
