@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "io/user_certificates.h"
+#include "model/private_swarm.h"
 #include "sys/network/host_addresses.h"
 
 namespace panal {
@@ -26,7 +27,8 @@ UserListener::UserListener(AsioLoop& loop, const DaemonOptions& options, Api& ap
 // Returns the addresses at which other machines may reach this one.
 static std::vector<std::string> own_addresses(const ApiDeps& deps) {
   std::vector<std::string> addresses;
-  if (deps.swarm.is_member()) addresses.push_back(deps.swarm.membership().address);
+  if (deps.swarm.is_member() && !is_private_swarm_address(deps.swarm.membership().address))
+    addresses.push_back(deps.swarm.membership().address);
   const std::set<std::string> bridges = managed_bridges(deps.networks);
   for (const InterfaceAddress& found : list_interface_addresses().value_or(std::vector<InterfaceAddress>{}))
     if (!bridges.contains(found.interface) && found.interface != "lo" && !found.is_temporary)

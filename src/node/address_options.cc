@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "model/private_swarm.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
 #include "node/addresses.h"
@@ -150,6 +151,11 @@ Result<NodeAddresses> choose_addresses(const AddressOptions& options, const Netw
 
 Result<NodeAddresses> change_addresses(const AddressOptions& options, const NetworkFacts& facts,
                                        NodeAddresses addresses) {
+  // A listen address that other hosts can reach opens a private swarm, which then detects its address.
+  if (is_private_swarm_address(addresses.address) && !options.listen.empty() &&
+      !is_loopback_ip(host_of(options.listen)))
+    return choose_addresses(options, facts, /*observed=*/"");
+
   const std::string previous = addresses.address;
   const uint16_t previous_listen_port = listen_endpoint(addresses).port;
   if (!options.listen.empty()) TRYV(set_listen(options.listen, facts, addresses));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "model/private_swarm.h"
 #include "network/subnet.h"
 
 namespace panal {
@@ -191,6 +192,7 @@ Task<Result<>> AddressTracker::update(AddressOptions options) {
 
   // Try the new listen address first, so that a port that is in use changes nothing.
   NodeAddresses trial = deps_.membership();
+  if (is_private_swarm_address(trial.address)) trial.address = next.address;
   // This turns off the listener's fallback to loopback, which would hide an unusable address.
   if (std::exchange(trial.listen, next.listen) != next.listen) deps_.listener.set_address_missing(false);
   const auto listening = deps_.listener.listen_at(trial);

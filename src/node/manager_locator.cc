@@ -4,6 +4,7 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
+#include "model/private_swarm.h"
 
 namespace panal {
 
@@ -63,7 +64,7 @@ void ManagerLocator::set_enabled(bool enabled) {
 
 // The port stays open between searches, because some firewalls take seconds to open it.
 void ManagerLocator::reconcile_socket() {
-  if (!is_running() || !enabled_) return lan_.close();
+  if (!is_running() || !enabled_ || is_private_swarm_address(deps_.membership().address)) return lan_.close();
   const auto opened = lan_.open();
   if (!opened && !std::exchange(has_logged_socket_error_, true))
     log::warn("failed to open the port for finding managers on the LAN", {{"error", opened.error().message}});
@@ -138,7 +139,7 @@ Task<void> ManagerLocator::run_fallback_search() {
     if (deps_.agent.is_connected() || deps_.identity.is_locked()) next_query.reset();
     const bool searches = next_query.has_value();
 
-    if (serves || searches)
+    if ((serves || searches) && !is_private_swarm_address(deps_.membership().address))
       (void)lan.open();  // The next round tries again.
     else
       lan.close();

@@ -4,6 +4,7 @@
 
 #include "agent/volumes/node_volumes.h"
 #include "base/log.h"
+#include "node/private_restore.h"
 #include "node/swarm_member.h"
 #include "node/unlock_key.h"
 #include "swarm/control/volumes.h"
@@ -153,6 +154,8 @@ Task<Result<std::string>> MembershipDriver::restore(InitOptions options, std::st
   Store backup;
   if (!backup.restore(snapshot) || backup.cluster.meta.id.empty() || backup.index == 0)
     co_return fail(Code::kInvalid, "the swarm backup is incomplete or damaged");
+
+  keep_swarm_private(backup, options);
 
   // The backup cannot know which nodes still exist. Each is ready once it connects, and down if it does not.
   for (auto& [id, node] : backup.nodes)

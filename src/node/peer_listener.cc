@@ -1,5 +1,6 @@
 #include "node/peer_listener.h"
 
+#include "model/private_swarm.h"
 #include "network/ipv4.h"
 #include "node/address_options.h"
 
@@ -26,6 +27,7 @@ Result<> PeerListener::listen_at(const NodeAddresses& addresses) {
   HostPort address = listen_endpoint(addresses);
   const bool advertises_ipv6 = addresses.address.contains(':');
   if (advertises_ipv6 && is_unspecified_ip(address.host)) address.host = "::";  // Both address families.
+  if (is_private_swarm_address(addresses.address)) address.host = addresses.address;
 
   auto bound = bind({role, address.host, address.port});
   if (bound || !address_missing_) return bound;

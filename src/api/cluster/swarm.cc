@@ -8,6 +8,7 @@
 #include "api/cluster/swarm_spec.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
+#include "model/private_swarm.h"
 #include "node/swarm_info.h"
 #include "node/swarm_node.h"
 #include "node/unlock_key.h"
@@ -34,11 +35,27 @@ static Result<std::optional<TransportKind>> read_transport(const Json& spec) {
   return fail(Code::kInvalid, "invalid transport \"" + name + "\": it must be plain or wireguard");
 }
 
-// Returns the requested transport for a new swarm, or else the daemon's default.
+static bool is_private_swarm(const ApiDeps& deps) {
+  return is_private_swarm_address(deps.swarm.membership().address);
+}
+
+// WireGuard's socket is open on all of the host's addresses.
+static Result<> check_private_transport(std::optional<TransportKind> requested) {
+  if (requested != TransportKind::kWireGuard) return {};
+  return fail(Code::kInvalid,
+              "a private swarm cannot use WireGuard: open it first with panal swarm join-token worker");
+}
+
+// Returns the requested transport for a new swarm, or else the daemon's default. A private swarm gets that
+// default when it opens.
 static Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec,
-                                               bool force_new_cluster) {
+                                               const InitOptions& options) {
   TRY(const auto requested, read_transport(spec));
-  if (force_new_cluster && requested && *requested != deps.swarm.transport_settings().target())
+  if (is_private_swarm_address(options.advertise.substr(0, options.advertise.find(':')))) {
+    TRYV(check_private_transport(requested));
+    return TransportKind::kPlain;
+  }
+  if (options.force_new_cluster && requested && *requested != deps.swarm.transport_settings().target())
     return fail(Code::kInvalid,
                 "--force-new-cluster keeps the swarm's transport: change it afterwards with panal swarm "
                 "update --transport");
@@ -149,7 +166,7 @@ static Task<Result<>> handle_init(ApiDeps& deps, Call& call) {
     co_return fail(Code::kInvalid, "subnet size must be between 8 and 29");
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
-  CO_TRY(options.transport, initial_transport(deps, body.spec, body.force));
+  CO_TRY(options.transport, initial_transport(deps, body.spec, options));
   bool autolock = false;
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
   // The API accepts AutoLockManagers both at the top level and in Spec.EncryptionConfig.
@@ -205,9 +222,13 @@ static Task<Result<>> handle_inspect_swarm(ApiDeps& deps, Call& call) {
   const CaServer& ca = deps.swarm.ca();
   Json info = swarm_info(deps.swarm);
   Json out = info.get_object()["Cluster"];
+  const auto token = [&](NodeRole role) -> std::string {
+    // Docker's client would otherwise print a join command that cannot work.
+    if (is_private_swarm(deps)) return "PRIVATE-SWARM-RUN-panal-swarm-join-token-TO-OPEN-IT";
+    return ca.join_token(manager->store().cluster, role);
+  };
   out.get_object()["JoinTokens"] =
-      JsonObject{{"Worker", ca.join_token(manager->store().cluster, NodeRole::kWorker)},
-                 {"Manager", ca.join_token(manager->store().cluster, NodeRole::kManager)}};
+      JsonObject{{"Worker", token(NodeRole::kWorker)}, {"Manager", token(NodeRole::kManager)}};
   co_return co_await call.reply_json(200, out);
 }
 
@@ -227,6 +248,7 @@ static Task<Result<>> handle_update_swarm(ApiDeps& deps, Call& call) {
   CO_TRY(const uint64_t version, parse_version_param(request, "swarm"));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto transport, read_transport(json));
+  if (is_private_swarm(deps)) CO_TRYV(check_private_transport(transport));
 
   // This first merge only extracts the CA configuration. Validating it may contact an external CA, so that
   // happens once, outside `build`, which runs again for each retry.
@@ -280,15 +302,38 @@ void fields(A& a, SwarmAddressesRequest& request) {
   a("ManagerAddr", request.manager);
 }
 
+// Completes the opening of a private swarm, so that a node can join right after the response.
+static Task<Result<>> finish_opening(ApiDeps& deps) {
+  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
+  const auto has_moved = [&] {
+    const Node* node = manager->store().node(deps.swarm.node_id());
+    return !node || node->manager_address == deps.swarm.membership().manager_address();
+  };
+  (void)co_await poll_until(deps.loop, /*interval=*/5ms, has_moved, /*timeout=*/5s);  // A join works anyway.
+
+  const TransportKind transport = deps.swarm.default_transport();
+  if (transport == TransportKind::kPlain) co_return Result<>{};
+  const auto build = [transport](const control::Context& context) -> Result<Command> {
+    control::SwarmUpdate update = control::unchanged_swarm(context.store);
+    update.transport = transport;
+    return control::update_swarm(context, std::move(update));
+  };
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  co_return co_await wait_for_transport(deps, manager, transport);
+}
+
 // Changes the addresses of this node, or gives it a manager's. Docker has no such route.
 static Task<Result<>> handle_update_addresses(ApiDeps& deps, Call& call) {
-  CO_TRY(const auto request, co_await read_body_as<SwarmAddressesRequest>(call));
+  CO_TRY(auto request, co_await read_body_as<SwarmAddressesRequest>(call));
+  request.own.bridges = managed_bridges(deps.networks);
   const AddressOptions& own = request.own;
   const auto floating = deps.swarm.executor().floating_address->assigned();
   for (const std::string& address : {own.listen, own.advertise, own.data_path})
     CO_TRYV(check_is_not_floating(floating, address.substr(0, address.find(':'))));
   if (!own.listen.empty() || !own.advertise.empty() || !own.data_path.empty()) {
+    const bool was_private = is_private_swarm(deps);
     CO_TRYV(co_await deps.swarm.driver().update_addresses(own));
+    if (was_private && !is_private_swarm(deps)) CO_TRYV(co_await finish_opening(deps));
     co_await deps.networks.kernel().sync_firewall();  // The management port may have changed.
   } else if (request.manager.empty()) {
     co_return fail(Code::kInvalid,

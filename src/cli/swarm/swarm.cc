@@ -11,10 +11,12 @@
 #include "cli/options/key_values.h"
 #include "cli/options/runtime.h"
 #include "cli/swarm/paths.h"
+#include "cli/swarm/private_swarm.h"
 #include "cli/terminal/terminal.h"
 #include "client/diagnostics.h"
 #include "client/swarm.h"
 #include "client/system.h"
+#include "model/private_swarm.h"
 
 namespace panal::cli {
 
@@ -147,6 +149,11 @@ Result<int> print_join_command(Session& session, const std::string& role, bool t
     return 0;
   }
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
+  if (is_private_swarm_address(local.address)) {
+    std::printf("This swarm is private. To open it and add a %s, run '%s swarm join-token %s'.\n\n",
+                role.c_str(), session.program.c_str(), role.c_str());
+    return 0;
+  }
   // If the manager list lacks this node, the command uses the node's address with the default swarm port.
   const auto manager = local.manager_addresses.find(local.node_id);
   const std::string address =
@@ -294,6 +301,8 @@ Result<int> show_or_rotate_join_token(Session& session) {
     TRYV(rotate_token_or_unlock_key(session, role == "manager" ? client::SwarmRotation::kManagerToken
                                                                : client::SwarmRotation::kWorkerToken));
     if (!session.args.get_bool("quiet")) std::printf("Successfully rotated %s join token.\n\n", role.c_str());
+  } else {
+    TRYV(open_private_swarm(session.client));
   }
   return print_join_command(session, role, session.args.get_bool("quiet"));
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/alert_settings.h"
+#include "node/private_restore.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/placement.h"
 #include "recovery/restore/plan.h"
@@ -114,6 +115,7 @@ static Task<Result<>> restore_swarm_state(const BackupContext& context, BackupAr
   CO_TRY(const RestoreState restore,
          plan_restore(context, selection, chosen.manifest, &store, options.node_id));
   if (restore.is_rehearsal) remove_backup_options(store);
+  keep_swarm_private(store, options);
   forget_nodes(store, context.entropy);
   ObjectEdit edit(store.object_table());
   write_restore(context, archive, chosen, restore, edit);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "model/private_swarm.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/nft/conntrack.h"
 #include "sys/nft/elements.h"
@@ -230,7 +231,9 @@ Task<Result<>> HostRules::set_vxlan_peers(VxlanPeers peers) {
   std::erase_if(wanted, [this](const auto& element) { return elements_.contains(element.first); });
   CO_TRYV(co_await change_elements(std::move(wanted), std::vector(stale.begin(), stale.end())));
 
-  firewall_.set_vxlan_port(peers.port);
+  const bool is_private =
+      !peers.addresses.empty() && std::ranges::all_of(peers.addresses, is_private_swarm_address);
+  firewall_.set_vxlan_port(is_private ? 0 : peers.port);
   vxlan_peers_ = std::move(peers);
   co_return Result<>{};
 }

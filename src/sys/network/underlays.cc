@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/private_swarm.h"
 #include "network/tunnel_address.h"
 #include "sys/ipsec/xfrm.h"
 
@@ -64,7 +65,7 @@ Task<Result<>> Underlays::add_ipsec(OverlayEncryption encryption) {
   auto lock = co_await ipsec_mutex_.lock(deps_.loop);
   ipsec_networks_[encryption.port] = encryption;
   CO_TRYV(co_await blocking(deps_.loop, [encryption] { return ipsec::reconcile(encryption); }));
-  deps_.firewall.add_encrypted_port(encryption.port);
+  if (!is_private_swarm_address(encryption.self.address)) deps_.firewall.add_encrypted_port(encryption.port);
   co_return Result<>{};
 }
 

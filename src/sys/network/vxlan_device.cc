@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "model/private_swarm.h"
 #include "network/tunnel_address.h"
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/message.h"
@@ -49,7 +50,11 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
   if (!sandbox) return fail(sys_error(errno, "open", device.sandbox));
   const std::string namespaces_dir = std::filesystem::path(device.sandbox).parent_path();
   // The device is created in its underlay, where its socket stays when the device moves into the sandbox.
-  TRY(auto rtnl, Rtnl::enter(underlay_namespace(namespaces_dir, device.local_address)));
+  // That of a private swarm has no peers, so its socket is kept off the host.
+  const std::string underlay = is_private_swarm_address(device.local_address)
+                                   ? device.sandbox
+                                   : underlay_namespace(namespaces_dir, device.local_address);
+  TRY(auto rtnl, Rtnl::enter(underlay));
   // Until it moves, the device has a name derived from its VNI, in hex to fit the limit of 15 characters. An
   // interrupted attempt may have left a device of that name behind.
   const std::string temporary = fmt::format("panal-vx{:x}", device.vni);

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "io/dial_error.h"
+#include "model/private_swarm.h"
 #include "model/swarm_ports.h"
 #include "network/tunnel_address.h"
 #include "sys/loop/socket_address.h"
@@ -180,7 +181,7 @@ Result<> GrpcTransport::listen(const std::string& address, uint16_t port) {
   listeners_.push_back(std::make_shared<AsyncFd>(loop_, std::move(fd)));
   scope_.spawn(accept_loop(listeners_.back()));
   if (listening_ports_.insert(port).second) listen_in_tunnel(port);
-  if (on_listening) on_listening(listening_ports_);
+  if (on_listening && !is_private_swarm_address(address)) on_listening(listening_ports_);
   return {};
 }
 

@@ -87,6 +87,14 @@ class NodeAddFaultTest(_NodeAddCase):
         self.assertEqual(self.nodes(program), ["node2", "Ready", "Leader", "node3", "Ready"])
         self.assertFalse(self.is_installed(1))
 
+    def test_a_private_swarm_opens_only_after_the_checks(self) -> None:
+        self.laptop.install().check()
+        self.laptop.sh("panal swarm init --advertise-addr 127.0.23.77").check()
+        self.assertFails(self.add("10.77.0.100"), "nothing was changed")
+        self.assertEqual(self.laptop.sh("panal info -f '{{.Swarm.NodeAddr}}'").line, "127.0.23.77")
+        self.add("10.77.0.2").check()
+        self.assertEqual(self.nodes(), ["node1", "Ready", "Leader", "node2", "Ready"])
+
     def test_hosts_that_cannot_join(self):
         self.laptop.install().check()
         self.laptop.sh("panal swarm init").check()
