@@ -17,7 +17,8 @@ static bool affects_home(const Store& store, const Command& command) {
   const std::optional<DeploymentTransition>& transition = command.transition;
   if (!transition) return !command.home_changes.empty();
   const auto history = store.stacks.find(transition->stack);
-  const bool has_home = history != store.stacks.end() && history->second.home && history->second.has_services();
+  const bool has_home =
+      history != store.stacks.end() && history->second.home && history->second.has_services();
   return has_home || transition->plan.home || (transition->project && transition->project->home);
 }
 

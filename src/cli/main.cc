@@ -234,8 +234,8 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
   return report_unknown_command(invocation, args);
 }
 
-// Runs the hidden commands behind shell completion, `migrate`, `deploy` and the generated documentation. Returns
-// nullopt for any other command.
+// Runs the hidden commands behind shell completion, `migrate`, `deploy` and the generated documentation.
+// Returns nullopt for any other command.
 static std::optional<int> run_hidden_command(const Invocation& invocation) {
   const std::vector<std::string>& argv = invocation.argv;
   if (argv.empty()) return std::nullopt;

@@ -12,7 +12,8 @@ static ProjectInfo decode_project(const Json& json) {
                    .last_deployment = string_at(json, {"LastDeployment"}),
                    .is_settled = bool_at(json, {"Settled"})};
   if (const Json* home = find_at(json, {"Home"}))
-    info.home = {string_at(*home, {"NodeID"}), string_at(*home, {"Hostname"}), strings_at(*home, {"Services"})};
+    info.home = {string_at(*home, {"NodeID"}), string_at(*home, {"Hostname"}),
+                 strings_at(*home, {"Services"})};
   return info;
 }
 

@@ -106,7 +106,7 @@ Result<StackApi::Rollback> StackApi::roll_back(const RollbackRequest& request, M
                   .warnings = strings_at(json, {"Warnings"}),
                   .id = string_at(json, {"ID"}),
                   .is_deployment = bool_at(json, {"IsDeployment"}),
-.at_home = array_at(json, {"AtHome"})};
+                  .at_home = array_at(json, {"AtHome"})};
 }
 
 Result<std::optional<QueuePlace>> StackApi::join_queue() const {

@@ -2,8 +2,8 @@
 
 #include "api/doctor/problem_monitor.h"
 #include "base/log.h"
-#include "sys/tls/openssl_user_certificates.h"
 #include "daemon/project_services.h"
+#include "sys/tls/openssl_user_certificates.h"
 
 namespace panal {
 

@@ -26,7 +26,8 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
       client_path_(program_dir + "/panal"),
       server_({loop, deps_.swarm.transport(), [this] { return deps_.swarm.node_id(); },
                [this](const Peer& peer) { return check_permitted(peer.node_id == deps_.swarm.node_id()); },
-               std::bind_front(&ProjectServices::carry_out, this), std::bind_front(&ProjectServices::observe, this)}) {
+               std::bind_front(&ProjectServices::carry_out, this),
+               std::bind_front(&ProjectServices::observe, this)}) {
   const auto prepare = [this](ApiDeps&, Call& call) { return handle_prepare(call); };
   api.route("POST", "/panal/projects/prepare", Access::kAdmin, prepare);
   api.route("POST", "/panal/nodes/{}/projects/prepare", Access::kAdmin, prepare, RouteScope::kSwarmNodes);
@@ -50,10 +51,12 @@ static Task<void> forward_home_output(AsioLoop& loop, Fd pipe, Sink output) {
   FdStream stream(loop, std::move(pipe));
   std::string chunk(16 << 10, '\0');
   for (auto size = co_await stream.read(chunk); size && *size > 0; size = co_await stream.read(chunk))
-    if (output) (void)co_await output(std::string_view(chunk).substr(0, *size));  // A closed connection cancels.
+    if (output)
+      (void)co_await output(std::string_view(chunk).substr(0, *size));  // A closed connection cancels.
 }
 
-Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output, CancelToken& cancel) {
+Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output,
+                                                      CancelToken& cancel) {
   if (!is_listening_) {
     CO_TRY(Fd socket, listen_unix(home_socket_path(options_), 0600, /*group=*/""));
     http_.listen(std::move(socket), HttpServer::Origin::kLocal);
@@ -80,7 +83,8 @@ Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source i
   cancel.remove_callback(&scope);
   co_await scope.join();
   CO_TRYV(status);
-  if (*status != 0) co_return fail(Code::kInternal, "the client on the node has exited with code " + std::to_string(*status));
+  if (*status != 0)
+    co_return fail(Code::kInternal, "the client on the node has exited with code " + std::to_string(*status));
   co_return response;
 }
 
@@ -107,12 +111,15 @@ Task<Result<>> ProjectServices::handle_prepare(Call& call) {
   };
   const Result<std::string> response = co_await run_client("prepare", input, write_output, abandoned);
   if (disconnected) disconnected->remove_callback(&abandoned);
-  CO_TRYV(co_await write('\0' + (response ? *response : dump(JsonObject{{"Error", response.error().message}}))));
+  CO_TRYV(
+      co_await write('\0' + (response ? *response : dump(JsonObject{{"Error", response.error().message}}))));
   co_return co_await call.http.end_chunked();
 }
 
-Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel) {
-  const auto response = co_await run_client("converge", single_chunk_source(encode_json(order)), nullptr, *cancel);
+Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order,
+                                                    std::shared_ptr<CancelToken> cancel) {
+  const auto response =
+      co_await run_client("converge", single_chunk_source(encode_json(order)), nullptr, *cancel);
   const auto result = response ? decode_json<stacks::HomeResult>(*response) : fail(response.error());
   co_await facts_.refresh();
   co_return result ? *result : stacks::HomeResult{result.error().message};
@@ -129,11 +136,14 @@ std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& p
       const auto found = record.config.labels.find(std::string("com.docker.compose.") + name);
       return found == record.config.labels.end() ? std::string() : found->second;
     };
-    if (label("project") != project || label("oneoff") != "False" || !is_standalone_workload(record)) continue;
+    if (label("project") != project || label("oneoff") != "False" || !is_standalone_workload(record))
+      continue;
 
     stacks::HomeContainer& container = containers.emplace_back();
     const auto found = std::ranges::find(known, id, &ContainerFacts::id);
-    container.facts = found != known.end() ? *found : make_container_facts(record, live->memory, {}, {}).value_or(ContainerFacts());
+    container.facts = found != known.end()
+                          ? *found
+                          : make_container_facts(record, live->memory, {}, {}).value_or(ContainerFacts());
     if (container.facts.id.empty()) container.facts.status = ContainerStatus::kStopped;
     container.facts.id = id;
     container.facts.service = label("service");

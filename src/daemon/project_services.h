@@ -16,8 +16,8 @@ inline std::string home_socket_path(const DaemonOptions& options) { return optio
 // Must be created before the swarm resumes, and must live until the process exits.
 class ProjectServices {
  public:
-  ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server, FactSource& facts,
-                  const std::string& program_dir);
+  ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server,
+                  FactSource& facts, const std::string& program_dir);
 
   void stop() { server_.stop(); }
 

@@ -7,7 +7,8 @@ static constexpr Duration kUnusedPollTimeout = 3s;
 
 Task<Result<stacks::HomeResponse>> call_home(Transport& transport, std::string address,
                                              const stacks::HomeRequest& request) {
-  const stacks::HomeRequest brief{request.project, request.node_id, request.run, request.swarm_id, request.index};
+  const stacks::HomeRequest brief{request.project, request.node_id, request.run, request.swarm_id,
+                                  request.index};
   Result<stacks::HomeResponse> response = stacks::HomeResponse();
   for (const stacks::HomeRequest* sent : {&brief, &request}) {
     // An order may have a few megabytes.
@@ -20,9 +21,9 @@ Task<Result<stacks::HomeResponse>> call_home(Transport& transport, std::string a
   co_return response;
 }
 
-const Result<stacks::HomeResponse>* HomePoller::poll(const Node& node, const std::string& stack,
-                                                     const std::string& key,
-                                                     const std::function<stacks::HomeRequest()>& make_request) {
+const Result<stacks::HomeResponse>* HomePoller::poll(
+    const Node& node, const std::string& stack, const std::string& key,
+    const std::function<stacks::HomeRequest()>& make_request) {
   const std::string address = stacks::find_home_address(deps_.store, node, deps_.node_id);
   std::shared_ptr<Poll>& poll = polls_[stack];
   const bool is_new = !poll || poll->key != key || poll->address != address;

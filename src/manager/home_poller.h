@@ -1,5 +1,5 @@
-// Asks the homes of projects to carry out the leader's orders, and keeps their last responses. It calls a home
-// only while a deployment polls for it, and a home that hangs delays no other.
+// Asks the homes of projects to carry out the leader's orders, and keeps their last responses. It calls a
+// home only while a deployment polls for it, and a home that hangs delays no other.
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"

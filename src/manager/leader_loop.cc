@@ -67,8 +67,8 @@ static void log_plan(const Store& store, const Command& command) {
 LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)),
       prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_),
-      homes_(std::make_unique<HomePoller>(
-          HomePoller::Deps{deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake, stop_, deps_.node_id})) {}
+      homes_(std::make_unique<HomePoller>(HomePoller::Deps{deps_.loop, deps_.transport, deps_.raft.store(),
+                                                           deps_.wake, stop_, deps_.node_id})) {}
 
 LeaderLoop::~LeaderLoop() = default;
 

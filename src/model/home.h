@@ -1,5 +1,6 @@
 // The part of a project that runs as Compose containers on one node, its home. The swarm orders, judges and
-// records that part, but only the client on that node interprets it. docs/internals/projects.md has the design.
+// records that part, but only the client on that node interprets it. docs/internals/projects.md has the
+// design.
 #pragma once
 #include <map>
 #include <optional>

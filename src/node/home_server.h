@@ -1,5 +1,6 @@
 // Carries out the leader's orders for the projects whose home this node is, one at a time for each project. A
-// later order ends the one in progress. It forgets them all at a restart, and the leader then repeats its last.
+// later order ends the one in progress. It forgets them all at a restart, and the leader then repeats its
+// last.
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"

@@ -31,7 +31,8 @@ std::optional<RecordedHome> find_ordered_release(const StackHistory& history, co
   if (action == HomeAction::kRestore) {
     const RecordedHome* earlier = history.home_of(
         deployment->undo ? deployment->base_revision : deployment->plan.restored_revision.value_or(0));
-    return earlier ? RecordedHome{.release = earlier->release, .one_time = earlier->one_time} : RecordedHome();
+    return earlier ? RecordedHome{.release = earlier->release, .one_time = earlier->one_time}
+                   : RecordedHome();
   }
   if (action != HomeAction::kDeploy || !deployment->plan.home->release) return std::nullopt;
   RecordedHome next{*deployment->plan.home->release};
@@ -42,7 +43,8 @@ std::optional<RecordedHome> find_ordered_release(const StackHistory& history, co
 
 bool refresh_home_release(StackHistory& history, const HomeRelease& release) {
   const RecordedHome* current = history.current_home();
-  if (!current || current->release.services != release.services || current->release.content != release.content)
+  if (!current || current->release.services != release.services ||
+      current->release.content != release.content)
     return false;
   history.home_releases.back().release.origin = release.origin;
   return true;

@@ -188,7 +188,8 @@ static Task<Result<>> handle_create_container(ApiDeps& deps, Call& call) {
   std::optional<ImagePlatform> requested;
   if (!platform.empty()) {
     CO_TRY(requested, parse_platform(platform));
-    if (const auto image = deps.images.resolve(request.image_id.empty() ? request.config.image : request.image_id);
+    if (const auto image =
+            deps.images.resolve(request.image_id.empty() ? request.config.image : request.image_id);
         image && !deps.images.catalog().select_platform(*image, *requested))
       co_return fail(Code::kNotFound, "image with reference " + request.config.image +
                                           " was found but does not provide the specified platform (" +

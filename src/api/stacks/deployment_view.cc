@@ -75,7 +75,8 @@ static void add_progress(const std::map<std::string, ServiceProgress>& services,
 static void add_jobs(const Store& store, const StackHistory& history, const StackDeployment& deployment,
                      WallTime now, JsonObject& entry) {
   if (deployment.is_active() && !deployment.stops_jobs)
-    if (const std::string job = name_running_job(store, history, now); !job.empty()) entry["RunningJob"] = job;
+    if (const std::string job = name_running_job(store, history, now); !job.empty())
+      entry["RunningJob"] = job;
   if (deployment.is_open())
     if (const Service* job = find_awaited_job(store, history, deployment))
       entry["AwaitedJob"] = job->spec.name;

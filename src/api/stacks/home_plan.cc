@@ -10,10 +10,12 @@ namespace panal::stacks {
 
 static Result<> check_home_release(const HomeRelease& release) {
   if (release.services.size() > kMaxHomeServices)
-    return fail(Code::kTooLarge, fmt::format("a project can have at most {} services at home", kMaxHomeServices));
+    return fail(Code::kTooLarge,
+                fmt::format("a project can have at most {} services at home", kMaxHomeServices));
   if (release.content.size() + release.origin.size() > kMaxHomeContentBytes)
-    return fail(Code::kTooLarge, fmt::format("a project's Compose files and variables can have at most {} MiB",
-                                             kMaxHomeContentBytes >> 20));
+    return fail(Code::kTooLarge,
+                fmt::format("a project's Compose files and variables can have at most {} MiB",
+                            kMaxHomeContentBytes >> 20));
   if (std::ranges::adjacent_find(release.services, std::ranges::greater_equal(), &HomeService::name) !=
       release.services.end())
     return fail(Code::kInvalid, "the services of a release must be sorted by name");
@@ -30,7 +32,8 @@ Result<> check_project_request(const DeployRequest& request) {
     return step.kind == Kind::kService && !step.spec.is_null();
   });
   std::vector<std::string> names;
-  for (const HomeStep& step : project.steps) names.insert(names.end(), step.services.begin(), step.services.end());
+  for (const HomeStep& step : project.steps)
+    names.insert(names.end(), step.services.begin(), step.services.end());
   std::ranges::sort(names);
   const bool has_valid_order = !project.steps.empty() && project.steps.size() <= kMaxHomeServices + 1 &&
                                project.steps.front().position == 0 &&
@@ -46,13 +49,15 @@ Result<std::optional<ProjectStart>> make_project_start(const SwarmWriter& writer
                                                        const DeployRequest& request) {
   const Store& store = writer.store();
   const auto history = store.stacks.find(stack);
-  const ProjectHome* home = history != store.stacks.end() && history->second.home && history->second.has_services()
-                                ? &*history->second.home
-                                : nullptr;
+  const ProjectHome* home =
+      history != store.stacks.end() && history->second.home && history->second.has_services()
+          ? &*history->second.home
+          : nullptr;
   if (home && !has_home(request))
-    return fail(Code::kConflict, fmt::format("{} is a project whose home is node {}: update it with \"panal deploy\", "
-                                             "or remove it first with \"panal stack rm {}\"",
-                                             stack, home->hostname, stack));
+    return fail(Code::kConflict,
+                fmt::format("{} is a project whose home is node {}: update it with \"panal deploy\", "
+                            "or remove it first with \"panal stack rm {}\"",
+                            stack, home->hostname, stack));
   if (!request.project) return std::nullopt;
   TRYV(check_projects_supported(store));
   if (!has_home(request)) return ProjectStart();

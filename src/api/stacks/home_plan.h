@@ -4,7 +4,9 @@
 
 namespace panal::stacks {
 
-inline bool has_home(const DeployRequest& request) { return request.project && !request.project->node_id.empty(); }
+inline bool has_home(const DeployRequest& request) {
+  return request.project && !request.project->node_id.empty();
+}
 // Checks the limits and the consistency, which need no store.
 Result<> check_project_request(const DeployRequest& request);
 // Fails unless the request may deploy this stack. Returns nullopt if it does not come from `panal deploy`.

@@ -26,12 +26,15 @@ Result<> check_may_change_home(const SwarmWriter& writer, const ProjectHome& hom
     return writer.rights().deny_without_admin("changing a project that has containers on a node");
   const Node* node = find_home_node(writer.store(), home);
   if (!node)
-    return fail(Code::kInvalid, fmt::format("the project's home, node {}, is no longer in the swarm", home.hostname));
+    return fail(Code::kInvalid,
+                fmt::format("the project's home, node {}, is no longer in the swarm", home.hostname));
   if (node->state != NodeState::kReady)
-    return fail(Code::kInvalid, fmt::format("the project's home, node {}, is down", node->description.hostname));
+    return fail(Code::kInvalid,
+                fmt::format("the project's home, node {}, is down", node->description.hostname));
   if (is_older(*node, kRelease19))
-    return fail(Code::kUnsupported, fmt::format("{} runs Panal {}, which cannot be a project's home: upgrade it first",
-                                                node->description.hostname, node->description.engine_version));
+    return fail(Code::kUnsupported,
+                fmt::format("{} runs Panal {}, which cannot be a project's home: upgrade it first",
+                            node->description.hostname, node->description.engine_version));
   return {};
 }
 

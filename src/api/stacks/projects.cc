@@ -57,10 +57,11 @@ static Task<Result<>> handle_read_home_release(ApiDeps& deps, Call& call) {
   const RecordedHome* recorded = history.home_of(number);
   JsonArray origins;
   for (const RecordedHome& kept : history.home_releases) origins.emplace_back(kept.release.origin);
-  co_return co_await call.reply_json(200, JsonObject{{"Release", to_json(recorded ? recorded->release : HomeRelease())},
-                                                     {"Containers", json_array(recorded ? recorded->containers
-                                                                                        : std::vector<std::string>())},
-                                                     {"Origins", std::move(origins)}});
+  co_return co_await call.reply_json(
+      200,
+      JsonObject{{"Release", to_json(recorded ? recorded->release : HomeRelease())},
+                 {"Containers", json_array(recorded ? recorded->containers : std::vector<std::string>())},
+                 {"Origins", std::move(origins)}});
 }
 
 static Task<Result<>> change_home(SwarmWriter& writer, std::string stack, HomeChange::Action action) {

@@ -11,12 +11,15 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kProjectDeploy[] = {
-    {"dry-run", 0, FlagType::kBool, "Show where each service would run and what would change, and change nothing"},
-    {"env", 'e', FlagType::kStringList, "Store a variable (NAME=VALUE, or NAME to take it from the shell) with the project"},
+    {"dry-run", 0, FlagType::kBool,
+     "Show where each service would run and what would change, and change nothing"},
+    {"env", 'e', FlagType::kStringList,
+     "Store a variable (NAME=VALUE, or NAME to take it from the shell) with the project"},
     {"env-file", 0, FlagType::kStringList, "Read variables for interpolation from this file instead of .env"},
     {"env-rm", 0, FlagType::kStringList, "Remove a variable that is stored with the project"},
     {"file", 'f', FlagType::kStringList, "Compose file; repeat to merge several"},
-    {"node", 0, FlagType::kString, "Node that is the project's home (default: its current one, or else this node)"},
+    {"node", 0, FlagType::kString,
+     "Node that is the project's home (default: its current one, or else this node)"},
     {"profile", 0, FlagType::kStringList, "Enable the services of this Compose profile"},
     {"project-name", 'p', FlagType::kString, "Name of the project (default: the name of its directory)"},
     {"pull", 0, FlagType::kBool, "Update each image to the one that its tag names now"},
@@ -39,7 +42,8 @@ Result<deploy::ProjectOptions> read_project_options(const Args& args) {
     std::error_code error;
     load.working_dir = std::filesystem::canonical(args.positional[0], error);
     if (error || !std::filesystem::is_directory(load.working_dir, error))
-      return fail(Code::kNotFound, args.positional[0] + " is not a directory; to name a Compose file, use --file");
+      return fail(Code::kNotFound,
+                  args.positional[0] + " is not a directory; to name a Compose file, use --file");
   }
   load.files = args.get_list("file");
   load.env_files = args.get_list("env-file");
@@ -61,8 +65,10 @@ Result<int> run_deploy(Session& session) {
   TRY(compose::DeployOptions options, stack_wait_options(session.args));
   options.atomic = compose::Atomic::kAwaited;
   if (std::ranges::count(project.load.files, "-") > 0)
-    return fail(Code::kInvalid, "a project is read in its directory, so it needs a file in place of standard input");
-  TRY(const compose::ProjectLocation location, compose::locate_project(project.load, compose::read_project_file));
+    return fail(Code::kInvalid,
+                "a project is read in its directory, so it needs a file in place of standard input");
+  TRY(const compose::ProjectLocation location,
+      compose::locate_project(project.load, compose::read_project_file));
 
   compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   if (!options.shows_progress) ctx.progress = compose::ProgressMode::kQuiet;
@@ -74,9 +80,12 @@ Result<int> run_deploy(Session& session) {
 }  // namespace
 
 CommandTable deploy_commands() {
-  static const Command kAll[] = {{"deploy", "", "[DIRECTORY]",
+  static const Command kAll[] = {{"deploy",
+                                  "",
+                                  "[DIRECTORY]",
                                   "Deploy a Compose project, and undo the deployment if it fails",
-                                  {kProjectDeploy}, run_deploy}};
+                                  {kProjectDeploy},
+                                  run_deploy}};
   return kAll;
 }
 

@@ -31,15 +31,21 @@ class ProjectDeployer {
  public:
   ProjectDeployer(const compose::Context& ctx, const compose::ProjectLocation& location,
                   const ProjectOptions& project, const compose::DeployOptions& options)
-      : ctx_(ctx), location_(location), name_(location.name), project_(project), options_(options), api_(ctx.client, name_) {}
+      : ctx_(ctx),
+        location_(location),
+        name_(location.name),
+        project_(project),
+        options_(options),
+        api_(ctx.client, name_) {}
 
   Result<int> run() {
     TRYV(find_swarm());
     const bool has_home = info_.home && info_.service_count > 0;
     if (project_.has_no_home && has_home)
-      return fail(Code::kConflict, fmt::format("the home of {0} is node {1}: to deploy it without one, first run "
-                                               "\"panal stack rm {0}\"",
-                                               name_, info_.home->hostname));
+      return fail(Code::kConflict,
+                  fmt::format("the home of {0} is node {1}: to deploy it without one, first run "
+                              "\"panal stack rm {0}\"",
+                              name_, info_.home->hostname));
     const bool is_stack = !info_.home && info_.service_count > 0;
     if (is_stack && !info_.is_swarm_project && !project_.has_no_home)
       return fail(Code::kConflict, name_ + " is a stack, whose services all run in the swarm: add --swarm");
@@ -66,14 +72,16 @@ class ProjectDeployer {
     TRY(local_, ctx_.client.swarm().local_node());
     if (local_.state == "inactive" && project_.is_dry_run && project_.node.empty()) return {};
     if (local_.state == "inactive" && project_.node.empty()) {
-      TRYV(confirm("This machine becomes a swarm of one node, which keeps the history and undoes a failed "
-                   "deployment. It opens no port until you add a node."));
+      TRYV(
+          confirm("This machine becomes a swarm of one node, which keeps the history and undoes a failed "
+                  "deployment. It opens no port until you add a node."));
       TRYV(cli::create_private_swarm(ctx_.client));
       TRY(local_, ctx_.client.swarm().local_node());
       info = api_.inspect();
     }
     if (!info && local_.state == "active" && !local_.is_manager)
-      return fail(Code::kUnavailable, "this node is a worker: run the command on a manager, with --node " + local_.hostname);
+      return fail(Code::kUnavailable,
+                  "this node is a worker: run the command on a manager, with --node " + local_.hostname);
     TRY(info_, std::move(info));
     return {};
   }
@@ -87,9 +95,8 @@ class ProjectDeployer {
     if (project.section("services").entries.empty()) return fail(Code::kInvalid, "no service selected");
     const std::string repository = home::find_repository_root(project.dir);
     compose::MachineFacts machine = home::read_machine_facts(ctx_);
-    machine.read_small_files = [root = repository.empty() ? project.dir : repository](const std::string& path) {
-      return home::read_small_files(root, path);
-    };
+    machine.read_small_files = [root = repository.empty() ? project.dir : repository](
+                                   const std::string& path) { return home::read_small_files(root, path); };
     TRY(preparation_.places, compose::place_services(project, compose::ProjectForm::kOnlySwarm, machine));
     swarm_.emplace(ctx_, project, preparation_, compose::ProjectForm::kOnlySwarm, project_.pulls, options_);
     return project_.is_dry_run ? Result<>{} : swarm_->build_images();
@@ -108,28 +115,33 @@ class ProjectDeployer {
       node_id_ = info_.home->node_id;
       node_name_ = info_.home->hostname;
     } else if (info_.home && info_.service_count > 0) {
-      return fail(Code::kNotFound, fmt::format("the home of {}, node {}, is no longer in the swarm: choose another with --node",
-                                               name_, info_.home->hostname));
+      return fail(
+          Code::kNotFound,
+          fmt::format("the home of {}, node {}, is no longer in the swarm: choose another with --node", name_,
+                      info_.home->hostname));
     }
     return {};
   }
 
   home::PrepareRequest make_request() const {
     const compose::LoadOptions& load = project_.load;
-    home::PrepareRequest request{.project = name_,
-                                 .directory = location_.dir,
-                                 .directory_id = home::identify_directory(location_.dir),
-                                 .working_dir = relative_to(location_.dir, load.working_dir),
-                                 .profiles = load.profiles,
-                                 .set_variables = project_.set_variables,
-                                 .removed_variables = project_.removed_variables,
-                                 .is_dry_run = project_.is_dry_run,
-                                 .pulls = project_.pulls,
-                                 .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
-                                 .accepts_all = project_.accepts_all};
+    home::PrepareRequest request{
+        .project = name_,
+        .directory = location_.dir,
+        .directory_id = home::identify_directory(location_.dir),
+        .working_dir = relative_to(location_.dir, load.working_dir),
+        .profiles = load.profiles,
+        .set_variables = project_.set_variables,
+        .removed_variables = project_.removed_variables,
+        .is_dry_run = project_.is_dry_run,
+        .pulls = project_.pulls,
+        .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
+        .accepts_all = project_.accepts_all};
     if (!load.files.empty() || load.environment.contains("COMPOSE_FILE"))
-      for (const std::string& file : location_.files) request.files.push_back(relative_to(location_.dir, file));
-    for (const std::string& file : location_.env_files) request.env_files.push_back(relative_to(location_.dir, file));
+      for (const std::string& file : location_.files)
+        request.files.push_back(relative_to(location_.dir, file));
+    for (const std::string& file : location_.env_files)
+      request.env_files.push_back(relative_to(location_.dir, file));
     if (node_id_ != local_.node_id || !ctx_.client.address().host.starts_with("unix://")) return request;
 
     request.environment = load.environment;
@@ -158,7 +170,8 @@ class ProjectDeployer {
     for (const std::string& name : preparation_.missing_networks)
       if (!ctx_.client.networks().inspect_raw(name, {.swarm_scope_only = true}))
         return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
-    if (node_id_ == local_.node_id) preparation_.built_images.clear();  // The manager finds them by their tags.
+    if (node_id_ == local_.node_id)
+      preparation_.built_images.clear();  // The manager finds them by their tags.
     TRY(const compose::Project project, compose::load_recorded_project(content_.inputs));
     swarm_.emplace(ctx_, project, preparation_, compose::ProjectForm::kWithHome, project_.pulls, options_);
     return {};
@@ -169,10 +182,12 @@ class ProjectDeployer {
     session_.emplace(ctx_, location_, node_id_ == local_.node_id ? "" : node_id_, make_request());
     Result<> prepared = prepare();
     if (!prepared && string_at(ctx_.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "deploy")
-      return fail(Code::kForbidden, "containers on a node need an admin: add --swarm to deploy only swarm services");
+      return fail(Code::kForbidden,
+                  "containers on a node need an admin: add --swarm to deploy only swarm services");
     TRYV(std::move(prepared));
 
-    for (const std::string& warning : preparation_.warnings) options_.warn(escape_control_characters(warning));
+    for (const std::string& warning : preparation_.warnings)
+      options_.warn(escape_control_characters(warning));
     if (!options_.shows_progress && !project_.is_dry_run) return {};
     cli::print_escaped_line(fmt::format("Project {} in {}:{}", name_, node_name_, content_.directory));
     print_places(preparation_.places, node_name_);
@@ -181,8 +196,9 @@ class ProjectDeployer {
   }
 
   std::string describe_move() const {
-    return fmt::format("The containers on {} are removed before those on {} start, and no undo brings them back.",
-                       info_.home->hostname, node_name_);
+    return fmt::format(
+        "The containers on {} are removed before those on {} start, and no undo brings them back.",
+        info_.home->hostname, node_name_);
   }
 
   // The containers and the directory may have changed while another deployment had the turn.
@@ -206,10 +222,14 @@ class ProjectDeployer {
     if (session_ && session_->request().is_move) preparation_.questions.push_back(describe_move());
     for (const std::string& question : preparation_.questions)
       cli::print_escaped_line("The deployment would ask first: " + question);
-    if (std::ranges::any_of(plan, [](const auto& change) { return !change.error.empty() || !change.obstacle.empty(); }))
-      return fail(Code::kInvalid, "the swarm would reject a change, or could not run a task; nothing was changed");
-    const bool is_empty = compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
-    cli::print_escaped_line(is_empty ? "The deployment would change nothing." : "This was a dry run, so nothing was changed.");
+    if (std::ranges::any_of(
+            plan, [](const auto& change) { return !change.error.empty() || !change.obstacle.empty(); }))
+      return fail(Code::kInvalid,
+                  "the swarm would reject a change, or could not run a task; nothing was changed");
+    const bool is_empty =
+        compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
+    cli::print_escaped_line(is_empty ? "The deployment would change nothing."
+                                     : "This was a dry run, so nothing was changed.");
     return 0;
   }
 
@@ -237,9 +257,11 @@ class ProjectDeployer {
     options.project = make_project_json();
     TRY(const compose::ProjectSteps made, swarm_->make_steps(options.project));
     TRY(const bool has_turn, turn.renew());
-    if (!has_turn) return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
+    if (!has_turn)
+      return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
     TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
-    return outcome ? Result<int>(outcome->exit_code) : fail(Code::kConflict, "another deployment has come first");
+    return outcome ? Result<int>(outcome->exit_code)
+                   : fail(Code::kConflict, "another deployment has come first");
   }
 
   const compose::Context& ctx_;

@@ -12,13 +12,14 @@ static constexpr int kMaxPreparationRounds = 100;
 
 Result<> ask_to_continue(const std::vector<std::string>& statements) {
   if (!::isatty(STDIN_FILENO))
-    return fail(Code::kInvalid, join(statements, "\n") + "\nNothing was changed. To deploy all the same, add --yes.");
+    return fail(Code::kInvalid,
+                join(statements, "\n") + "\nNothing was changed. To deploy all the same, add --yes.");
   for (const std::string& statement : statements) cli::print_escaped_line(statement);
   return cli::confirm("Continue?") ? Result<>{} : fail(Code::kCancelled, "Nothing was changed.");
 }
 
-HomeSession::HomeSession(const compose::Context& ctx, compose::ProjectLocation location, const std::string& node_id,
-                         home::PrepareRequest request)
+HomeSession::HomeSession(const compose::Context& ctx, compose::ProjectLocation location,
+                         const std::string& node_id, home::PrepareRequest request)
     : ctx_(ctx),
       location_(std::move(location)),
       path_(node_id.empty() ? "/panal/projects/prepare" : "/panal/nodes/" + node_id + "/projects/prepare"),
@@ -30,7 +31,8 @@ Result<home::Preparation> HomeSession::send() const {
   const auto receive = [&](std::string_view data) {
     if (!result) {
       const size_t end = data.find('\0');
-      if (ctx_.progress == compose::ProgressMode::kText) std::fwrite(data.data(), 1, std::min(end, data.size()), stderr);
+      if (ctx_.progress == compose::ProgressMode::kText)
+        std::fwrite(data.data(), 1, std::min(end, data.size()), stderr);
       if (end == data.npos) return true;
       data.remove_prefix(end + 1);
       result.emplace();

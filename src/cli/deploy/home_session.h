@@ -17,6 +17,7 @@ class HomeSession {
 
   // The members that come from the swarm may change between two preparations.
   home::PrepareRequest& request() { return request_; }
+  const home::PrepareRequest& request() const { return request_; }
   Result<home::Preparation> prepare();
 
  private:

@@ -13,7 +13,8 @@ void print_places(const compose::ProjectPlaces& places, const std::string& node)
   size_t width = 0;
   for (const auto& [name, place] : places.services) width = std::max(width, name.size());
   for (const auto& [name, place] : places.services)
-    cli::print_escaped_line(fmt::format("  {:{}}  {}{}", name, width, place.is_in_swarm ? "in the swarm" : "on " + node,
+    cli::print_escaped_line(fmt::format("  {:{}}  {}{}", name, width,
+                                        place.is_in_swarm ? "in the swarm" : "on " + node,
                                         place.reason.empty() ? "" : ", because " + place.reason));
 }
 
@@ -23,11 +24,15 @@ void print_availability_advice(const compose::ProjectPlaces& places, const std::
     std::vector<std::string> edits;
     if (place.reason.empty()) edits.emplace_back("add deploy.replicas");
     if (!place.ties.empty()) edits.push_back("do without " + join(place.ties, ", "));
-    cli::print_escaped_line(fmt::format("For {} to survive the loss of {}, {}.", name, node, join(edits, ", and ")));
+    cli::print_escaped_line(
+        fmt::format("For {} to survive the loss of {}, {}.", name, node, join(edits, ", and ")));
   }
-  const auto has_ties = [](const auto& entry) { return !entry.second.is_in_swarm && !entry.second.ties.empty(); };
+  const auto has_ties = [](const auto& entry) {
+    return !entry.second.is_in_swarm && !entry.second.ties.empty();
+  };
   if (std::ranges::any_of(places.services, has_ties))
-    cli::print_escaped_line("A service's data can move with it in a cluster volume: see \"panal volume adopt --help\".");
+    cli::print_escaped_line(
+        "A service's data can move with it in a cluster volume: see \"panal volume adopt --help\".");
 }
 
 void print_home_changes(const std::string& project, const home::Preparation& preparation) {

@@ -20,7 +20,8 @@ SwarmPart::SwarmPart(const compose::Context& ctx, const compose::Project& projec
   project_ = std::move(part.project);
   for (const auto& [service, image_id] : preparation.built_images)
     project_.model.at("services").at(service).at("image") = YamlNode::string(image_id);
-  for (const auto& [path, content] : preparation.swarm_files) part.files[path] = base64_decode(content).value_or("");
+  for (const auto& [path, content] : preparation.swarm_files)
+    part.files[path] = base64_decode(content).value_or("");
 
   options_.steps = {.services = order_.swarm_services, .prune = true};
   options_.images.force_build = true;
@@ -28,8 +29,9 @@ SwarmPart::SwarmPart(const compose::Context& ctx, const compose::Project& projec
   options_.send_credentials = options_.resolves_in_dry_run = true;
   options_.read = [files = std::move(part.files), form](const std::string& path) -> Result<std::string> {
     if (files.contains(path)) return files.at(path);
-    return form == compose::ProjectForm::kOnlySwarm ? compose::read_project_file(path)
-                                                    : fail(Code::kNotFound, "the project's node has not sent " + path);
+    return form == compose::ProjectForm::kOnlySwarm
+               ? compose::read_project_file(path)
+               : fail(Code::kNotFound, "the project's node has not sent " + path);
   };
 }
 
@@ -47,7 +49,8 @@ Result<compose::ProjectSteps> SwarmPart::read_steps(const compose::Context& ctx)
   TRY(compose::ProjectSteps made, compose::read_stack_steps(ctx, project_, options_));
   compose::add_home_dependencies(whole_, places_, made.steps);
   if (!compose::fits_one_request(made.steps))
-    return fail(Code::kTooLarge, "the swarm services exceed the size of one deployment: use \"panal stack deploy\"");
+    return fail(Code::kTooLarge,
+                "the swarm services exceed the size of one deployment: use \"panal stack deploy\"");
   return made;
 }
 
@@ -56,7 +59,8 @@ Result<compose::ProjectSteps> SwarmPart::make_steps(const Json& request) const {
   reader.client = compose::with_new_deployment_id(ctx_.client);
   TRY(compose::ProjectSteps made, read_steps(reader));
   if (std::ranges::any_of(made.steps, &compose::StackStep::is_removal))
-    TRYV(compose::mark_displaced_services(reader, project_.name, made.steps, compose::Sender::kLeader, request));
+    TRYV(compose::mark_displaced_services(reader, project_.name, made.steps, compose::Sender::kLeader,
+                                          request));
   return made;
 }
 

@@ -9,8 +9,9 @@ namespace panal::deploy {
 
 class SwarmPart {
  public:
-  SwarmPart(const compose::Context& ctx, const compose::Project& project, const home::Preparation& preparation,
-            compose::ProjectForm form, bool pulls, compose::DeployOptions options);
+  SwarmPart(const compose::Context& ctx, const compose::Project& project,
+            const home::Preparation& preparation, compose::ProjectForm form, bool pulls,
+            compose::DeployOptions options);
 
   // Whether the project has anything for the swarm.
   bool has_objects() const;

@@ -15,7 +15,8 @@ namespace panal::deploy {
 namespace fs = std::filesystem;
 
 // With `is_quiet`, Git's own message is not shown.
-static Result<std::string> run_git(const std::string& root, std::vector<std::string> arguments, bool is_quiet = false) {
+static Result<std::string> run_git(const std::string& root, std::vector<std::string> arguments,
+                                   bool is_quiet = false) {
   arguments.insert(arguments.begin(), {"git", "-C", root});
   const auto run = client::capture_output(
       {.argv = arguments, .stderr_fd = is_quiet ? client::kNullStream : client::kInheritStream});
@@ -54,7 +55,8 @@ Result<> LocalCopy::add_file(const std::string& path) {
 Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location) {
   TRY(const std::string listed, run_git(root_, {"ls-files", "-z", "--recurse-submodules"}));
   const std::vector<std::string> paths = split(listed, '\0');
-  const std::string main_file = clean_path(fs::path(location.files.front()).lexically_relative(root_).string());
+  const std::string main_file =
+      clean_path(fs::path(location.files.front()).lexically_relative(root_).string());
   if (std::ranges::count(paths, main_file) == 0)
     return fail(Code::kInvalid, "only files that Git tracks are sent to the node: run \"git add " +
                                     location.files.front() + "\", and add the files that it mounts");
@@ -67,10 +69,13 @@ Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location)
   // A repository without a commit has neither of these.
   const std::vector<std::string> head =
       split(trim(run_git(root_, {"log", "-1", "--format=%h %ct"}, /*is_quiet=*/true).value_or("")), ' ');
-  const std::string edited = run_git(root_, {"diff", "-z", "--name-only", "HEAD"}, /*is_quiet=*/true).value_or(listed);
-  if (head.size() == 2) upload_.origin = {upload_.origin.copy + " at commit " + head[0], parse_int(head[1]).value_or(0)};
+  const std::string edited =
+      run_git(root_, {"diff", "-z", "--name-only", "HEAD"}, /*is_quiet=*/true).value_or(listed);
+  if (head.size() == 2)
+    upload_.origin = {upload_.origin.copy + " at commit " + head[0], parse_int(head[1]).value_or(0)};
   for (const std::string& path : split(edited, '\0'))
-    if (!path.empty()) upload_.origin.time = std::max(upload_.origin.time, home::read_modification_time(root_ + "/" + path));
+    if (!path.empty())
+      upload_.origin.time = std::max(upload_.origin.time, home::read_modification_time(root_ + "/" + path));
   return {};
 }
 
@@ -99,7 +104,8 @@ Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location) {
   TRYV(repository.empty() ? copy.list_all_files(location) : copy.list_tracked_files(location));
   // The node is sure to ask for these.
   for (const std::string& file : location.files)
-    if (const std::string path = fs::path(file).lexically_relative(copy.root_); copy.upload_.versions.contains(path))
+    if (const std::string path = fs::path(file).lexically_relative(copy.root_);
+        copy.upload_.versions.contains(path))
       TRYV(copy.add_contents({path}));
   return copy;
 }
@@ -113,8 +119,9 @@ Result<> LocalCopy::add_contents(const std::vector<std::string>& paths) {
     const home::DiskFile file = home::read_disk_file(root_ + "/" + path);
     content_bytes_ += file.content.size();
     if (content_bytes_ > home::kMaxSentBytes)
-      return fail(Code::kTooLarge, fmt::format("the files that the project mounts and builds from exceed {} MiB, at {}",
-                                               home::kMaxSentBytes >> 20, path));
+      return fail(Code::kTooLarge,
+                  fmt::format("the files that the project mounts and builds from exceed {} MiB, at {}",
+                              home::kMaxSentBytes >> 20, path));
     upload_.contents[compose::digest_of(listed->second)] = base64_encode(file.content);
   }
   return {};

@@ -51,7 +51,8 @@ int run_home_agent(const std::string& bin_dir, std::span<const std::string> argu
   ::setenv("HOME", "/root", /*overwrite=*/0);
   const Result<std::string> response = respond(bin_dir, arguments);
   std::fflush(nullptr);
-  const std::string text = response ? *response : dump(JsonObject{{"Error", to_utf8(response.error().message)}});
+  const std::string text =
+      response ? *response : dump(JsonObject{{"Error", to_utf8(response.error().message)}});
   if (write_all(kResponseFd, text)) return 0;
   cli::print_error(response ? "the daemon has gone" : response.error().message);
   return 1;

@@ -84,9 +84,10 @@ Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx,
       service.image_id = string_at(inspected, {"Image"});
       service.fingerprint = sha256_hex(service.fingerprint + container.hash + service.image_id);
       service.replicas += container.is_active() ? 1 : 0;
-      service.has_writable_mount |= std::ranges::any_of(array_at(inspected, {"Mounts"}),
-                                                        [](const Json& mount) { return bool_at(mount, {"RW"}); });
-      content.containers->push_back({container.name, name, service.image_id, std::move(request), container.is_active()});
+      service.has_writable_mount |= std::ranges::any_of(
+          array_at(inspected, {"Mounts"}), [](const Json& mount) { return bool_at(mount, {"RW"}); });
+      content.containers->push_back(
+          {container.name, name, service.image_id, std::move(request), container.is_active()});
     }
   }
 
@@ -122,7 +123,8 @@ static Result<> restore_network(const compose::Context& ctx, const compose::Proj
   return {};
 }
 
-static bool is_same_container(const ProjectContainer& found, const CapturedContainer& captured, const Json& body) {
+static bool is_same_container(const ProjectContainer& found, const CapturedContainer& captured,
+                              const Json& body) {
   const auto has_network = [&found](const auto& endpoint) {
     return std::ranges::count(found.networks, std::string(endpoint.key())) > 0;
   };
@@ -133,7 +135,8 @@ static bool is_same_container(const ProjectContainer& found, const CapturedConta
 }
 
 Result<> restore_containers(const compose::Context& ctx, const compose::Project& project,
-                            const compose::ReleaseContent& content, const std::vector<std::string>& services) {
+                            const compose::ReleaseContent& content,
+                            const std::vector<std::string>& services) {
   for (const auto& [name, request] : content.networks) TRYV(restore_network(ctx, project, name, request));
   TRY(std::vector<ProjectContainer> others, compose::list_project_containers(ctx, project.name));
   std::erase_if(others, [&services](const ProjectContainer& container) {

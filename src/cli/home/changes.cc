@@ -47,9 +47,10 @@ class ContainerComparison {
     for (const auto& [name, containers] : managed_)
       if (!out_.release.find(name)) out_.changes.push_back({"remove", name});
     TRYV(find_present());
-    out_.is_unchanged = current_ && !out_.present && out_.changes.empty() && out_.file_changes.empty() &&
-                        current_->content == out_.release.content && current_->services == out_.release.services &&
-                        std::ranges::all_of(out_.release.services, [this](const auto& s) { return is_stable(s); });
+    out_.is_unchanged =
+        current_ && !out_.present && out_.changes.empty() && out_.file_changes.empty() &&
+        current_->content == out_.release.content && current_->services == out_.release.services &&
+        std::ranges::all_of(out_.release.services, [this](const auto& s) { return is_stable(s); });
     return {};
   }
 
@@ -57,7 +58,8 @@ class ContainerComparison {
   // Another Compose file may use the same project name.
   bool is_own_orphan(const std::string& service) const {
     return !project_.defines_service(service) &&
-           std::ranges::find_first_of(survey_.file_sets.at(service), project_.files) != survey_.file_sets.at(service).end();
+           std::ranges::find_first_of(survey_.file_sets.at(service), project_.files) !=
+               survey_.file_sets.at(service).end();
   }
 
   void find_managed_containers() {
@@ -71,15 +73,17 @@ class ContainerComparison {
 
   bool has_changed_files(const std::string& service) const {
     const SentFiles* sent = candidate_.sent;
-    return sent && sent->update().restarts(sent->root(),
-                                           compose::list_mounted_paths(project_, *project_.find_service(service)));
+    return sent && sent->update().restarts(
+                       sent->root(), compose::list_mounted_paths(project_, *project_.find_service(service)));
   }
 
   bool lacks_overlay(const compose::ProjectContainer& container) const {
     const std::vector<std::string>& names = candidate_.content.swarm_services;
-    return std::ranges::any_of(
-        std::views::keys(compose::find_overlay_aliases(project_, {names.begin(), names.end()}, container.service)) ,
-        [&container](const std::string& network) { return std::ranges::count(container.networks, network) == 0; });
+    return std::ranges::any_of(std::views::keys(compose::find_overlay_aliases(
+                                   project_, {names.begin(), names.end()}, container.service)),
+                               [&container](const std::string& network) {
+                                 return std::ranges::count(container.networks, network) == 0;
+                               });
   }
 
   void describe_change(const HomeService& service) {
@@ -121,11 +125,13 @@ class ContainerComparison {
   }
 
   bool is_stable(const HomeService& service) const {
-    return std::ranges::all_of(planned_.at(service.name).keep, [&](const compose::ProjectContainer& container) {
-      const client::ContainerDetails& details = survey_.details.at(container.id);
-      return container.is_running() && (details.health.empty() || details.health == "healthy") && details.started &&
-             cli::wall_time_now() - *details.started >= Duration(service.monitor) && is_recorded(container);
-    });
+    return std::ranges::all_of(
+        planned_.at(service.name).keep, [&](const compose::ProjectContainer& container) {
+          const client::ContainerDetails& details = survey_.details.at(container.id);
+          return container.is_running() && (details.health.empty() || details.health == "healthy") &&
+                 details.started && cli::wall_time_now() - *details.started >= Duration(service.monitor) &&
+                 is_recorded(container);
+        });
   }
 
   bool is_recorded(const compose::ProjectContainer& container) const {

@@ -19,7 +19,9 @@ namespace {
 using compose::ProjectContainer;
 using ServiceNames = std::vector<std::string>;
 
-bool has_name(const ServiceNames& names, const std::string& name) { return std::ranges::count(names, name) > 0; }
+bool has_name(const ServiceNames& names, const std::string& name) {
+  return std::ranges::count(names, name) > 0;
+}
 
 // Without a service that the leader has named, it takes the first container that shows a failure.
 std::string read_failure_output(const compose::Context& ctx, const stacks::HomeOrder& order) {
@@ -28,8 +30,10 @@ std::string read_failure_output(const compose::Context& ctx, const stacks::HomeO
     const auto details = ctx.client.containers().inspect(container.id);
     if (!details || container.is_one_off) continue;
     const bool shows_failure = details->exit_code != 0 || details->health == "unhealthy";
-    const bool is_set_aside = !order.release.find(container.service) && !has_name(order.obsolete, container.service);
-    if (order.failed_service.empty() ? !shows_failure || is_set_aside : container.service != order.failed_service)
+    const bool is_set_aside =
+        !order.release.find(container.service) && !has_name(order.obsolete, container.service);
+    if (order.failed_service.empty() ? !shows_failure || is_set_aside
+                                     : container.service != order.failed_service)
       continue;
     std::vector<std::string> lines =
         cli::read_last_lines(details->has_tty, [&](const auto& options, const client::BodySink& sink) {
@@ -87,7 +91,8 @@ class OrderRunner {
       const HomeService* service = order_.release.find(name);
       const auto image = ctx_.client.images().inspect_raw(service->image_id);
       if (!image && image.error().code == Code::kNotFound)
-        return fail(Code::kNotFound, "the node no longer has the image " + service->image + " of service " + name);
+        return fail(Code::kNotFound,
+                    "the node no longer has the image " + service->image + " of service " + name);
       TRYV(image);
     }
     return {};
@@ -123,7 +128,8 @@ class OrderRunner {
     TRY(const auto containers, compose::list_project_containers(ctx_, project_.name));
     for (const ProjectContainer& container : containers) {
       const YamlNode* service = project_.find_service(container.service);
-      std::vector<std::string> mounted = service ? compose::list_mounted_paths(project_, *service) : ServiceNames();
+      std::vector<std::string> mounted =
+          service ? compose::list_mounted_paths(project_, *service) : ServiceNames();
       for (const auto& [path, source] : container.mounts) mounted.push_back(source);
       if (container.is_active() && !container.is_one_off && update.restarts(target.root, mounted))
         ledger_.stale_containers.push_back(container.id);
@@ -147,7 +153,8 @@ class OrderRunner {
     }
     // A container in the namespace of one that restarts would lose its network.
     for (const ProjectContainer& container : all)
-      if (const YamlNode* service = project_.find_service(container.service); service && !container.is_one_off)
+      if (const YamlNode* service = project_.find_service(container.service);
+          service && !container.is_one_off)
         for (const std::string& owner : compose::namespace_owners(*service))
           if (std::ranges::count(stale, owner, &ProjectContainer::service) > 0 &&
               std::ranges::count(stale, container.id, &ProjectContainer::id) == 0)
@@ -178,7 +185,8 @@ class OrderRunner {
     if (!order_.release.content.empty()) return {};
     TRY(const auto networks, compose::list_project_networks(ctx_, project_.name));
     // As with `compose down`, a network stays while another container uses it.
-    for (const compose::ProjectResource& network : networks) (void)ctx_.client.networks().remove(network.name);
+    for (const compose::ProjectResource& network : networks)
+      (void)ctx_.client.networks().remove(network.name);
     return {};
   }
 
@@ -189,9 +197,12 @@ class OrderRunner {
     if (content_.containers) {
       TRYV(restore_containers(ctx_, project_, content_, order_.services));
     } else {
-      compose::UpOptions options{.services = order_.services, .include_dependencies = false, .is_deployment = true};
-      for (const HomeService& service : order_.release.services) options.images.pinned[service.name] = service.image_id;
-      TRYV(compose::Converger(ctx_, compose::make_home_part(project_), std::move(options)).create_resources());
+      compose::UpOptions options{
+          .services = order_.services, .include_dependencies = false, .is_deployment = true};
+      for (const HomeService& service : order_.release.services)
+        options.images.pinned[service.name] = service.image_id;
+      TRYV(
+          compose::Converger(ctx_, compose::make_home_part(project_), std::move(options)).create_resources());
       TRYV(join_overlays());
     }
     TRYV(stop_stale_containers());
@@ -227,17 +238,18 @@ class OrderRunner {
     std::erase_if(services, [&](const std::string& name) {
       const HomeService* service = order_.release.find(name);
       const auto container = std::ranges::find(containers, name, &ProjectContainer::service);
-      return container == containers.end() || has_name(order_.withheld, name) || (service && service->replicas == 0) ||
-             has_finished_in_deployment(*container);
+      return container == containers.end() || has_name(order_.withheld, name) ||
+             (service && service->replicas == 0) || has_finished_in_deployment(*container);
     });
     if (services.empty()) return {};
     // The labels of captured containers have their dependencies.
     compose::Project labeled;
     labeled.name = project_.name;
     TRY(const compose::Selection selection,
-        compose::select_targets(content_.containers ? labeled : project_,
-                                {.kind = compose::SelectionKind::kStart, .services = services, .follows_dependencies = false},
-                                {.containers = containers}));
+        compose::select_targets(
+            content_.containers ? labeled : project_,
+            {.kind = compose::SelectionKind::kStart, .services = services, .follows_dependencies = false},
+            {.containers = containers}));
     return compose::start_services(ctx_, project_, {.services = selection.services});
   }
 
@@ -256,7 +268,8 @@ stacks::HomeResult carry_out_order(const compose::Context& ctx, const ProjectSto
                                    const stacks::HomeOrder& order) {
   stacks::HomeResult result;
   if (order.action == HomeAction::kRestore) result.output = read_failure_output(ctx, order);
-  if (const Result<> done = OrderRunner(ctx, store, order).run(); !done) result.error = to_utf8(done.error().message);
+  if (const Result<> done = OrderRunner(ctx, store, order).run(); !done)
+    result.error = to_utf8(done.error().message);
   return result;
 }
 

@@ -51,7 +51,8 @@ int64_t read_modification_time(const std::string& path) {
 
 DiskFile read_disk_file(const std::string& path) {
   struct stat status = {};
-  if (::lstat(path.c_str(), &status) != 0) return {errno == ENOENT || errno == ENOTDIR ? "" : compose::kOpaqueVersion};
+  if (::lstat(path.c_str(), &status) != 0)
+    return {errno == ENOENT || errno == ENOTDIR ? "" : compose::kOpaqueVersion};
   std::error_code error;
   if (S_ISDIR(status.st_mode)) return {std::filesystem::is_empty(path, error) ? "" : compose::kOpaqueVersion};
 
@@ -60,7 +61,7 @@ DiskFile read_disk_file(const std::string& path) {
   if (S_ISREG(status.st_mode) && std::cmp_less_equal(status.st_size, kMaxFileBytes))
     content = read_file(path, kMaxFileBytes);
   if (!content || error) return {compose::kOpaqueVersion};
-  const FileKind kind = S_ISLNK(status.st_mode)          ? FileKind::kLink
+  const FileKind kind = S_ISLNK(status.st_mode)           ? FileKind::kLink
                         : (status.st_mode & S_IXUSR) != 0 ? FileKind::kExecutable
                                                           : FileKind::kRegular;
   return {static_cast<char>(kind) + sha256_hex(*content), std::move(*content)};
@@ -100,12 +101,14 @@ static Result<Fd> make_owned_directories(const std::string& root, const std::str
 
 static Result<> write_temporary_file(int directory, const char* name, const DiskFile& file, mode_t mode) {
   if (compose::kind_of(file.version) == FileKind::kLink)
-    return ::symlinkat(file.content.c_str(), directory, name) == 0 ? Result<>{} : fail(sys_error(errno, "symlink"));
+    return ::symlinkat(file.content.c_str(), directory, name) == 0 ? Result<>{}
+                                                                   : fail(sys_error(errno, "symlink"));
   const Fd out(::openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "create"));
   TRYV(write_all(out.get(), file.content));
   const bool is_executable = compose::kind_of(file.version) == FileKind::kExecutable;
-  (void)::fchmod(out.get(), is_executable ? mode | ((mode & 0444) >> 2) : mode & 0666);  // A share may have no modes.
+  (void)::fchmod(out.get(),
+                 is_executable ? mode | ((mode & 0444) >> 2) : mode & 0666);  // A share may have no modes.
   return ::fsync(out.get()) == 0 ? Result<>{} : fail(sys_error(errno, "fsync"));
 }
 
@@ -121,21 +124,25 @@ Result<> write_disk_file(const std::string& root, const std::string& path, const
   // Compose creates a directory in place of a mounted file that is absent.
   (void)::unlinkat(at, name.c_str(), AT_REMOVEDIR);
   struct stat model = {};
-  const bool replaces = ::fstatat(at, name.c_str(), &model, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(model.st_mode);
+  const bool replaces =
+      ::fstatat(at, name.c_str(), &model, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(model.st_mode);
   if (!replaces && ::fstat(at, &model) != 0) return fail(sys_error(errno, "stat", path));
   (void)::unlinkat(at, kTemporary, 0);  // An interrupted write may have left it.
-  if (const Result<> written = write_temporary_file(at, kTemporary, file, replaces ? model.st_mode & 0777 : 0644); !written) {
+  if (const Result<> written =
+          write_temporary_file(at, kTemporary, file, replaces ? model.st_mode & 0777 : 0644);
+      !written) {
     (void)::unlinkat(at, kTemporary, 0);
     return fail(wrap("write " + path, written.error()));
   }
-  (void)::fchownat(at, kTemporary, model.st_uid, model.st_gid, AT_SYMLINK_NOFOLLOW);  // A share may have no owners.
+  (void)::fchownat(at, kTemporary, model.st_uid, model.st_gid,
+                   AT_SYMLINK_NOFOLLOW);  // A share may have no owners.
   if (::renameat(at, kTemporary, at, name.c_str()) != 0 || ::fsync(at) != 0)
     return fail(sys_error(errno, "rename", path));
   return {};
 }
 
-std::optional<std::vector<compose::SmallFile>> read_small_files(const std::string& root, const std::string& path,
-                                                                const std::map<std::string, DiskFile>& replaced) {
+std::optional<std::vector<compose::SmallFile>> read_small_files(
+    const std::string& root, const std::string& path, const std::map<std::string, DiskFile>& replaced) {
   namespace fs = std::filesystem;
   const std::string mount = clean_absolute_path(path);
   if (!is_within(mount, root)) return std::nullopt;
@@ -143,7 +150,8 @@ std::optional<std::vector<compose::SmallFile>> read_small_files(const std::strin
   std::error_code error;
   if (exists(mount) && !fs::is_directory(mount, error)) paths.insert(mount);
   for (auto entry = fs::recursive_directory_iterator(mount, error);
-       !error && entry != fs::recursive_directory_iterator() && paths.size() <= compose::kMaxSmallFilesInMount;
+       !error && entry != fs::recursive_directory_iterator() &&
+       paths.size() <= compose::kMaxSmallFilesInMount;
        entry.increment(error))
     if (!entry->is_directory(error) || entry->is_symlink(error)) paths.insert(entry->path());
   for (const auto& [other, file] : replaced)
@@ -162,7 +170,8 @@ std::optional<std::vector<compose::SmallFile>> read_small_files(const std::strin
     files.push_back({.path = clean_path(found.substr(mount.size())),
                      .content = base64_encode(file.content),
                      .is_executable = compose::kind_of(file.version) == FileKind::kExecutable,
-                     .is_private = fs::exists(status) && (status.permissions() & fs::perms::others_read) == fs::perms::none});
+                     .is_private = fs::exists(status) &&
+                                   (status.permissions() & fs::perms::others_read) == fs::perms::none});
   }
   return files.empty() ? std::nullopt : std::optional(std::move(files));
 }

@@ -10,7 +10,8 @@ namespace panal::home {
 bool FileUpdate::restarts(const std::string& root, const std::vector<std::string>& mounted) const {
   // A container that mounts the whole host, such as a monitor, does not depend on the project's files.
   return std::ranges::any_of(mounted, [&](const std::string& source) {
-    for (auto file = files.lower_bound(source); file != files.end() && file->first.starts_with(source); ++file)
+    for (auto file = files.lower_bound(source); file != files.end() && file->first.starts_with(source);
+         ++file)
       if (file->second.restarts && is_within(file->first, source) && is_within(source, root)) return true;
     return false;
   });
@@ -48,7 +49,8 @@ Result<> begin_file_update(const ProjectStore& store, const FileUpdate& update, 
       TRYV(make_dirs(compose::parent_dir(copy)));
       TRYV(write_file_atomic(copy, replaced.content));
     }
-    if (entry.is_changed() && !entry.on_disk.empty()) TRYV(store.read_content(compose::digest_of(entry.on_disk)));
+    if (entry.is_changed() && !entry.on_disk.empty())
+      TRYV(store.read_content(compose::digest_of(entry.on_disk)));
     if (entry.is_changed()) ledger.pending[path] = entry.on_disk;
     if (!entry.record.version.empty() || !entry.record.variants.empty())
       ledger.files[path] = entry.record;
@@ -66,7 +68,8 @@ Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
     for (const auto& [path, version] : ledger.pending) {
       if (version.empty() != is_removal) continue;
       const Result<std::string> content = is_removal ? "" : store.read_content(compose::digest_of(version));
-      const Result<> written = content ? write_disk_file(ledger.root, path, {version, *content}) : fail(content.error());
+      const Result<> written =
+          content ? write_disk_file(ledger.root, path, {version, *content}) : fail(content.error());
       if (result) result = written;
     }
   // A write that has failed must not block the undo.

@@ -17,7 +17,8 @@ static Json inspect_local_image(const compose::Context& ctx, const std::string& 
 // A container is more recent than a release, because an updater may have replaced it.
 static std::string find_earlier_image(const Candidate& candidate, const std::string& service) {
   const std::string reference = compose::service_image(candidate.project, service);
-  if (const auto found = candidate.survey.containers.find(service); found != candidate.survey.containers.end()) {
+  if (const auto found = candidate.survey.containers.find(service);
+      found != candidate.survey.containers.end()) {
     const client::ContainerDetails& container = candidate.survey.details.at(found->second.front().id);
     return container.image == reference ? container.image_id : "";
   }
@@ -28,7 +29,8 @@ static std::string find_earlier_image(const Candidate& candidate, const std::str
 // Another builder has made the image, so a build would give another one even from the same sources.
 static bool are_sources_older(const Candidate& candidate, const YamlNode& service, const Json& image) {
   namespace fs = std::filesystem;
-  const int64_t built = parse_rfc3339(string_at(image, {"Created"})).value_or(WallTime()).time_since_epoch() / 1s;
+  const int64_t built =
+      parse_rfc3339(string_at(image, {"Created"})).value_or(WallTime()).time_since_epoch() / 1s;
   std::set<std::string> skipped;
   for (const YamlEntry& other : candidate.project.section("services").entries)
     for (const std::string& path : compose::list_mounted_paths(candidate.project, other.value))
@@ -40,7 +42,8 @@ static bool are_sources_older(const Candidate& candidate, const YamlNode& servic
     std::error_code error;
     for (auto entry = fs::recursive_directory_iterator(source, error); !error && entry != fs::end(entry);
          entry.increment(error)) {
-      if (entry->path().filename() == ".git" || skipped.contains(entry->path())) entry.disable_recursion_pending();
+      if (entry->path().filename() == ".git" || skipped.contains(entry->path()))
+        entry.disable_recursion_pending();
       if (!entry->is_directory(error) && read_modification_time(entry->path()) > built) return false;
     }
   }
@@ -59,7 +62,8 @@ static bool is_built(const Candidate& candidate, const YamlNode& service) {
 
 static bool may_keep_image(const Candidate& candidate, const YamlNode& service, const Json& earlier) {
   if (candidate.request.pulls) return false;
-  if (is_built(candidate, service)) return !candidate.survey.previous && are_sources_older(candidate, service, earlier);
+  if (is_built(candidate, service))
+    return !candidate.survey.previous && are_sources_older(candidate, service, earlier);
   const std::string policy = service.text_of("pull_policy");
   return policy.empty() || compose::parse_pull_policy(policy) == compose::PullPolicy::kMissing;
 }
@@ -69,7 +73,8 @@ ImageIds find_kept_images(const compose::Context& ctx, const Candidate& candidat
   ImageIds kept;
   for (const auto& [name, mark, service] : candidate.project.section("services").entries) {
     if (candidate.request.is_dry_run && is_built(candidate, service))
-      warnings.push_back("A dry run builds nothing. The service " + name + " also restarts if the build changes its image.");
+      warnings.push_back("A dry run builds nothing. The service " + name +
+                         " also restarts if the build changes its image.");
     if (candidate.places.is_in_swarm(name)) continue;
     const std::string reference = compose::service_image(candidate.project, name);
     const Json tagged = inspect_local_image(ctx, reference);
@@ -91,7 +96,8 @@ ImageIds find_kept_images(const compose::Context& ctx, const Candidate& candidat
 
 bool needs_registry(const Candidate& candidate, const ImageIds& kept) {
   return std::ranges::any_of(candidate.project.section("services").entries, [&](const YamlEntry& service) {
-    return candidate.places.is_in_swarm(service.key) ? is_built(candidate, service.value) : !kept.contains(service.key);
+    return candidate.places.is_in_swarm(service.key) ? is_built(candidate, service.value)
+                                                     : !kept.contains(service.key);
   });
 }
 

@@ -59,7 +59,7 @@ struct Preparation {
   HomeRelease release = {};
   std::optional<HomeRelease> present = {};
   compose::ProjectPlaces places = {};
-  std::map<std::string, std::string> swarm_files = {};  // the content of secrets and configs, in base64
+  std::map<std::string, std::string> swarm_files = {};   // the content of secrets and configs, in base64
   std::map<std::string, std::string> built_images = {};  // the IDs, by swarm service
   std::vector<std::string> missing_networks = {};        // external ones, which the swarm may have
   std::vector<ContainerChange> changes = {};

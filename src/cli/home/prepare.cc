@@ -37,13 +37,17 @@ std::string read_host_name() {
 class Preparer {
  public:
   Preparer(const compose::Context& ctx, const std::string& data_root, const PrepareRequest& request)
-      : ctx_(ctx), request_(request), store_(data_root, request.project), projects_dir_(data_root + "/projects") {}
+      : ctx_(ctx),
+        request_(request),
+        store_(data_root, request.project),
+        projects_dir_(data_root + "/projects") {}
 
   Result<Preparation> run() && {
     TRY(survey_, survey_home(ctx_, store_, projects_dir_, request_));
     if (!survey_.is_sender_at_home && !request_.upload) return Preparation{.needs_upload = true};
     if (is_own_directory()) survey_.claim = {survey_.directory, /*may_write=*/true};
-    if (!survey_.is_sender_at_home) sent_.emplace(*request_.upload, survey_.directory, store_, survey_.ledger);
+    if (!survey_.is_sender_at_home)
+      sent_.emplace(*request_.upload, survey_.directory, store_, survey_.ledger);
     const Result<> loaded = load();
     if (sent_ && !sent_->needed().empty()) return Preparation{.needed_files = sent_->needed()};
     TRYV(loaded);
@@ -60,7 +64,8 @@ class Preparer {
 
     ImageIds images = find_kept_images(ctx_, candidate, out_.warnings);
     if (!request_.is_dry_run) {
-      if (needs_registry(candidate, images) && !request_.credentials) return Preparation{.needs_credentials = true};
+      if (needs_registry(candidate, images) && !request_.credentials)
+        return Preparation{.needs_credentials = true};
       TRY(images, build_and_pull(candidate, images));
     }
     make_release(images);
@@ -85,7 +90,8 @@ class Preparer {
     for (const auto& [name, value] : request_.set_variables) stored[name] = value;
 
     Variables environment = request_.set_variables;
-    if (survey_.is_sender_at_home && request_.environment) environment.merge(Variables(*request_.environment));
+    if (survey_.is_sender_at_home && request_.environment)
+      environment.merge(Variables(*request_.environment));
     environment.merge(Variables(stored));
     if (survey_.previous && survey_.previous->inputs.environment.contains("HOME"))
       environment.emplace("HOME", survey_.previous->inputs.environment.at("HOME"));
@@ -107,9 +113,10 @@ class Preparer {
     else if (survey_.previous)
       inputs.default_environment = survey_.previous->inputs.default_environment;
 
-    const Result<compose::Project> recorded = compose::record_project(inputs, [this](const std::string& path) {
-      return sent_ ? sent_->read(path) : compose::read_project_file(path);
-    });
+    const Result<compose::Project> recorded =
+        compose::record_project(inputs, [this](const std::string& path) {
+          return sent_ ? sent_->read(path) : compose::read_project_file(path);
+        });
     TRY(project_, recorded);
     if (project_.section("services").entries.empty()) return fail(Code::kInvalid, "no service selected");
     if (project_.dir != survey_.directory)
@@ -121,7 +128,8 @@ class Preparer {
   }
 
   Result<> select_sent_files() {
-    if (is_own_directory()) TRYV(check_mounts_stay_in_root(content_.inputs, survey_.directory, sent_->root()));
+    if (is_own_directory())
+      TRYV(check_mounts_stay_in_root(content_.inputs, survey_.directory, sent_->root()));
     return sent_->select(project_, out_.warnings);
   }
 
@@ -150,7 +158,8 @@ class Preparer {
       content_.swarm_services.push_back(name);
       for (const std::string_view section : {"secrets", "configs"})
         for (const YamlNode& reference : compose::field_or_empty(*project_.find_service(name), section).items)
-          if (const YamlNode* file = compose::find_path(project_.section(section), {reference.text_of("source"), "file"}))
+          if (const YamlNode* file =
+                  compose::find_path(project_.section(section), {reference.text_of("source"), "file"}))
             TRYV(add_swarm_file(file->text));
     }
     return {};
@@ -169,8 +178,10 @@ class Preparer {
       const std::string source = clean_absolute_path(mount.text_of("source"));
       const auto is_below = [&source](const auto& file) { return is_within(file.first, source); };
       if (mount.text_of("type") == "bind" && compose::is_enabled(mount, "read_only") &&
-          is_within(source, content_.root) && !exists(source) && std::ranges::none_of(replaced_files(), is_below))
-        out_.warnings.push_back("service " + service.key + " mounts " + source + ", which the node does not have" +
+          is_within(source, content_.root) && !exists(source) &&
+          std::ranges::none_of(replaced_files(), is_below))
+        out_.warnings.push_back("service " + service.key + " mounts " + source +
+                                ", which the node does not have" +
                                 (sent_ && request_.upload->is_git ? " and Git does not track" : ""));
     }
   }
@@ -226,11 +237,13 @@ class Preparer {
       const std::string extra =
           describe_written_files(compose::list_mounted_paths(project_, *project_.find_service(name))) +
           encode_json(compose::find_overlay_aliases(project_, in_swarm, name));
-      out_.release.services.push_back(compose::describe_home_service(project_, name, image_id, extra, sha256_hex));
+      out_.release.services.push_back(
+          compose::describe_home_service(project_, name, image_id, extra, sha256_hex));
     }
 
     compose::ReleaseOrigin origin{.copy = read_host_name() + ":" + survey_.directory};
-    for (const std::string& path : project_.files) origin.time = std::max(origin.time, read_modification_time(path));
+    for (const std::string& path : project_.files)
+      origin.time = std::max(origin.time, read_modification_time(path));
     if (sent_) {
       origin = request_.upload->origin;
       origin.is_sent = true;
@@ -244,12 +257,14 @@ class Preparer {
   void describe_file_changes() {
     if (!sent_) return;
     for (const auto& [path, entry] : sent_->update().files) {
-      if (entry.is_changed()) out_.file_changes.push_back((entry.on_disk.empty() ? "delete " : "write ") + path);
+      if (entry.is_changed())
+        out_.file_changes.push_back((entry.on_disk.empty() ? "delete " : "write ") + path);
       if (entry.saves_copy && !survey_.ledger.files.empty())
         out_.warnings.push_back(path + " was changed on the node; the deployment keeps that version as " +
                                 store_.name_saved_copy(path, entry.found));
       else if (entry.saves_copy)
-        out_.file_changes.back() += " (the node's version is kept as " + store_.name_saved_copy(path, entry.found) + ")";
+        out_.file_changes.back() +=
+            " (the node's version is kept as " + store_.name_saved_copy(path, entry.found) + ")";
     }
   }
 
@@ -260,7 +275,8 @@ class Preparer {
     TRYV(store_.write_claim({survey_.directory, is_approved}));
     std::vector<std::string> manifests = {content_.manifest};
     for (const std::string& text : request_.kept_origins)
-      if (const auto origin = decode_json<compose::ReleaseOrigin>(text)) manifests.push_back(origin->manifest);
+      if (const auto origin = decode_json<compose::ReleaseOrigin>(text))
+        manifests.push_back(origin->manifest);
     store_.remove_unused_content(manifests, survey_.ledger);
     return {};
   }

@@ -46,7 +46,9 @@ Result<Fd> ProjectStore::lock() const {
   return directory;
 }
 
-Result<FileLedger> ProjectStore::read_ledger() const { return read_state_file<FileLedger>(path_ + "/files.json"); }
+Result<FileLedger> ProjectStore::read_ledger() const {
+  return read_state_file<FileLedger>(path_ + "/files.json");
+}
 
 Result<> ProjectStore::write_ledger(const FileLedger& ledger) const {
   return write_file_atomic(path_ + "/files.json", encode_json(ledger));
@@ -90,7 +92,8 @@ Result<compose::FileManifest> ProjectStore::read_manifest(const std::string& dig
   return decode_json<compose::FileManifest>(text);
 }
 
-void ProjectStore::remove_unused_content(const std::vector<std::string>& manifests, const FileLedger& ledger) const {
+void ProjectStore::remove_unused_content(const std::vector<std::string>& manifests,
+                                         const FileLedger& ledger) const {
   std::set<std::string> used(manifests.begin(), manifests.end());
   used.insert(ledger.manifest);
   const auto use = [&used](const std::string& version) {
@@ -98,7 +101,8 @@ void ProjectStore::remove_unused_content(const std::vector<std::string>& manifes
   };
   // A manifest that cannot be read is of no use, and neither are its files.
   for (const std::string& digest : std::set(used))
-    for (const auto& [path, file] : read_manifest(digest).value_or(compose::FileManifest())) use(file.version);
+    for (const auto& [path, file] : read_manifest(digest).value_or(compose::FileManifest()))
+      use(file.version);
   for (const auto& [path, version] : ledger.pending) use(version);
   for (const auto& [path, record] : ledger.files)
     for (const auto& [wanted, version] : record.variants) use(version);

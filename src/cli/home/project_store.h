@@ -8,12 +8,12 @@ namespace panal::home {
 
 // Only the client that holds the store's lock writes it.
 struct FileLedger {
-  std::string root = {}, manifest = {};                 // of the last files that were applied
+  std::string root = {}, manifest = {};                   // of the last files that were applied
   std::map<std::string, compose::FileRecord> files = {};  // by absolute path
-  std::map<std::string, std::string> pending = {};      // the versions that remain to be written
-  std::vector<std::string> stale_containers = {};       // They run with other files than the disk has.
-  std::string deployment = {};                          // the last one that has begun here
-  int64_t begun = 0;                                    // its start, in Unix nanoseconds
+  std::map<std::string, std::string> pending = {};        // the versions that remain to be written
+  std::vector<std::string> stale_containers = {};         // They run with other files than the disk has.
+  std::string deployment = {};                            // the last one that has begun here
+  int64_t begun = 0;                                      // its start, in Unix nanoseconds
 };
 
 // The directory of the project's last deployment.

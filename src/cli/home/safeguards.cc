@@ -18,7 +18,8 @@ struct DataSource {
 };
 
 // Returns the writable bind mounts and named volumes, by their targets.
-std::map<std::string, DataSource> list_data_sources(const compose::Project& project, const std::string& service) {
+std::map<std::string, DataSource> list_data_sources(const compose::Project& project,
+                                                    const std::string& service) {
   std::map<std::string, DataSource> sources;
   const YamlNode* definition = project.find_service(service);
   if (!definition) return sources;
@@ -44,11 +45,12 @@ Result<> check_variables(const Candidate& candidate) {
   for (const std::string& name : candidate.content.unset_variables)
     if (!previous || std::ranges::count(previous->unset_variables, name) == 0) missing.push_back(name);
   if (missing.empty()) return {};
-  return fail(Code::kInvalid,
-              fmt::format("the project needs {} {}: add each to {}/.env on its node, or pass --env NAME=VALUE; the "
-                          "value may be empty",
-                          missing.size() == 1 ? "the variable" : "the variables", join(missing, ", "),
-                          candidate.survey.directory));
+  return fail(
+      Code::kInvalid,
+      fmt::format("the project needs {} {}: add each to {}/.env on its node, or pass --env NAME=VALUE; the "
+                  "value may be empty",
+                  missing.size() == 1 ? "the variable" : "the variables", join(missing, ", "),
+                  candidate.survey.directory));
 }
 
 Result<> check_data_is_here(const compose::Context& ctx, const Candidate& candidate) {
@@ -59,10 +61,11 @@ Result<> check_data_is_here(const compose::Context& ctx, const Candidate& candid
       if (const auto now = list_data_sources(candidate.project, service.name); now.contains(target))
         source = now.at(target);
       if (is_absent(ctx, source))
-        return fail(Code::kConflict,
-                    fmt::format("the project has data at its home, and this node lacks {} of service {}: copy or "
-                                "restore the data first; to start without it, run \"panal stack rm {}\"",
-                                source.name, service.name, candidate.project.name));
+        return fail(
+            Code::kConflict,
+            fmt::format("the project has data at its home, and this node lacks {} of service {}: copy or "
+                        "restore the data first; to start without it, run \"panal stack rm {}\"",
+                        source.name, service.name, candidate.project.name));
     }
   return {};
 }
@@ -79,7 +82,8 @@ class QuestionFinder {
     ask_about_lost_variables();
     for (const HomeService& service : candidate_.request.current.services)
       if (project_.disabled_services.find(service.name))
-        questions_.push_back("The service " + service.name + " is removed, because its profile is not enabled.");
+        questions_.push_back("The service " + service.name +
+                             " is removed, because its profile is not enabled.");
     for (const YamlEntry& service : project_.section("services").entries) ask_about_data(service.key);
     return std::move(questions_);
   }
@@ -88,9 +92,10 @@ class QuestionFinder {
   void ask_about_writes() {
     const bool may_write = survey_.claim.may_write && survey_.claim.directory == survey_.directory;
     if (candidate_.sent && !candidate_.sent->replaced().empty() && !may_write)
-      questions_.push_back(fmt::format("The project lives in {} on its node. Deployments from elsewhere will write "
-                                       "files there, and keep a copy of each that was changed on the node.",
-                                       survey_.directory));
+      questions_.push_back(
+          fmt::format("The project lives in {} on its node. Deployments from elsewhere will write "
+                      "files there, and keep a copy of each that was changed on the node.",
+                      survey_.directory));
   }
 
   void ask_about_outdated_copy() {
@@ -98,7 +103,8 @@ class QuestionFinder {
     if (!candidate_.sent || candidate_.sent->replaced().empty() || !current) return;
     const compose::ReleaseOrigin& sent = candidate_.request.upload->origin;
     if (sent.copy != current->copy && sent.time < current->time)
-      questions_.push_back("Your copy is older than the one that was deployed last, from " + current->copy + ".");
+      questions_.push_back("Your copy is older than the one that was deployed last, from " + current->copy +
+                           ".");
   }
 
   void ask_about_omitted_files() {
@@ -111,7 +117,8 @@ class QuestionFinder {
         if (project_.find_service(service)) earlier.insert(files.begin(), files.end());
     }
     for (const std::string& path : earlier) {
-      const bool is_deleted = !exists(path) || (candidate_.sent && candidate_.sent->replaced().contains(path));
+      const bool is_deleted =
+          !exists(path) || (candidate_.sent && candidate_.sent->replaced().contains(path));
       if (!is_deleted && !candidate_.content.inputs.contents.contains(path))
         questions_.push_back("The project runs with " + path + ", which this command leaves out.");
     }
@@ -126,9 +133,10 @@ class QuestionFinder {
       with_variable.environment[name] = value;
       const auto other = compose::load_recorded_project(with_variable);
       if (!other || !compose::is_same_project(*other, project_))
-        questions_.push_back(fmt::format("The project runs with the variable {0} of a shell, which is not set now; "
-                                         "--env {0}=VALUE would store it.",
-                                         name));
+        questions_.push_back(
+            fmt::format("The project runs with the variable {0} of a shell, which is not set now; "
+                        "--env {0}=VALUE would store it.",
+                        name));
     }
   }
 
@@ -149,13 +157,15 @@ class QuestionFinder {
       const bool is_anonymous = current.size() == 64 && !earlier.is_path();
       const auto source = sources.find(target);
       if (source == sources.end() && is_anonymous && candidate_.places.is_in_swarm(service))
-        questions_.push_back(fmt::format("The service {} starts with nothing at {}, because a swarm service cannot "
-                                         "keep its anonymous volume.",
-                                         service, target));
+        questions_.push_back(
+            fmt::format("The service {} starts with nothing at {}, because a swarm service cannot "
+                        "keep its anonymous volume.",
+                        service, target));
       if (source != sources.end() && source->second.name != earlier.name && is_absent(ctx_, source->second) &&
           !(earlier.is_path() && exists(earlier.name) && has_no_data(earlier.name)))
-        questions_.push_back(fmt::format("The service {} starts with nothing at {}, because that mount moves from {} to {}.",
-                                         service, target, earlier.name, source->second.name));
+        questions_.push_back(
+            fmt::format("The service {} starts with nothing at {}, because that mount moves from {} to {}.",
+                        service, target, earlier.name, source->second.name));
     }
   }
 
@@ -181,11 +191,13 @@ Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const s
   if (!as_written) return {};  // The same files have loaded with their paths resolved.
   for (const YamlEntry& service : as_written->section("services").entries)
     for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items)
-      if (const std::string source = mount.text_of("source"); mount.text_of("type") == "bind" &&
-          source.starts_with('.') && !is_within(clean_absolute_path(directory + "/" + source), root))
-        return fail(Code::kInvalid, fmt::format("services.{}.volumes: {} is outside the repository, which the node "
-                                                "does not have: use an absolute path",
-                                                service.key, source));
+      if (const std::string source = mount.text_of("source");
+          mount.text_of("type") == "bind" && source.starts_with('.') &&
+          !is_within(clean_absolute_path(directory + "/" + source), root))
+        return fail(Code::kInvalid,
+                    fmt::format("services.{}.volumes: {} is outside the repository, which the node "
+                                "does not have: use an absolute path",
+                                service.key, source));
   return {};
 }
 

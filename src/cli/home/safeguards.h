@@ -1,5 +1,5 @@
-// Finds what makes a deployment likely to be a mistake. Some of that fails it, and a person has to confirm the
-// rest.
+// Finds what makes a deployment likely to be a mistake. Some of that fails it, and a person has to confirm
+// the rest.
 #pragma once
 #include "cli/home/sent_files.h"
 #include "cli/home/survey.h"

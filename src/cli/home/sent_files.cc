@@ -68,8 +68,8 @@ Result<std::string> SentFiles::read(const std::string& requested) {
     }
     const std::string found = read_disk_file(path).version;
     const std::string version =
-        compose::plan_file(wanted, record == ledger_.files.end() ? compose::FileRecord() : record->second, found,
-                           compose::FileDirection::kForward, is_within(path, target_.directory))
+        compose::plan_file(wanted, record == ledger_.files.end() ? compose::FileRecord() : record->second,
+                           found, compose::FileDirection::kForward, is_within(path, target_.directory))
             .on_disk;
     if (version.empty() && !found.empty()) break;
     if (version.empty() || version != wanted.version) return compose::read_project_file(path);
@@ -83,7 +83,8 @@ Result<std::string> SentFiles::read(const std::string& requested) {
 std::vector<std::string> SentFiles::list_below(const std::string& path) const {
   std::vector<std::string> paths;
   if (!is_within(path, root())) return paths;
-  for (auto sent = versions_.lower_bound(path); sent != versions_.end() && sent->first.starts_with(path); ++sent)
+  for (auto sent = versions_.lower_bound(path); sent != versions_.end() && sent->first.starts_with(path);
+       ++sent)
     if (is_within(sent->first, path)) paths.push_back(sent->first);
   return paths;
 }
@@ -95,7 +96,8 @@ std::set<std::string> SentFiles::list_reachable(const std::string& start) const 
   const auto add = [&](const std::string& path, const std::string& rest) {
     const std::string& version = versions_.at(path);
     if (!reached.insert(path).second || compose::kind_of(version) != FileKind::kLink) return;
-    if (const auto target = upload_.contents.find(compose::digest_of(version)); target != upload_.contents.end())
+    if (const auto target = upload_.contents.find(compose::digest_of(version));
+        target != upload_.contents.end())
       waiting.push_back(follow_link(path, base64_decode(target->second).value_or("") + rest));
   };
   while (!waiting.empty()) {
@@ -116,7 +118,8 @@ void SentFiles::add_mounted(const std::string& source, std::vector<std::string>&
       return !target_.manifest.contains(path) && read_disk_file(path).version != versions_.at(path);
     };
     if (std::ranges::any_of(paths, differs))
-      warnings.push_back(source + " differs from your copy, and stays as it is: only files that Git tracks are updated");
+      warnings.push_back(
+          source + " differs from your copy, and stays as it is: only files that Git tracks are updated");
     return;
   }
   for (const std::string& path : paths)
@@ -127,7 +130,8 @@ void SentFiles::add_mounted(const std::string& source, std::vector<std::string>&
 Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
   std::set<std::string> mounted, built;
   for (const YamlEntry& service : project.section("services").entries) {
-    std::ranges::move(compose::list_mounted_paths(project, service.value), std::inserter(mounted, mounted.end()));
+    std::ranges::move(compose::list_mounted_paths(project, service.value),
+                      std::inserter(mounted, mounted.end()));
     std::ranges::move(compose::list_build_paths(project, service.value), std::inserter(built, built.end()));
   }
   for (const std::string& source : mounted) add_mounted(source, warnings);
@@ -145,13 +149,15 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
       target_.manifest.try_emplace(path, versions_.at(path));
   for (const auto& [path, file] : target_.manifest)
     if (file.is_seed && !read_disk_file(path).version.empty() && read_disk_file(path).version != file.version)
-      warnings.push_back(path + " differs from your copy, and stays as it is: only files that Git tracks are updated");
+      warnings.push_back(
+          path + " differs from your copy, and stays as it is: only files that Git tracks are updated");
   std::erase_if(target_.manifest, [](const auto& entry) {
     return entry.second.is_seed && !read_disk_file(entry.first).version.empty();
   });
 
   for (const auto& [path, file] : target_.manifest)
-    if (const Result<std::string> content = find_content(path); !content && content.error().code != Code::kUnavailable)
+    if (const Result<std::string> content = find_content(path);
+        !content && content.error().code != Code::kUnavailable)
       return fail(content.error());
   if (!needed_.empty()) return {};
   TRY(update_, plan_file_update(target_, ledger_));
@@ -167,7 +173,8 @@ std::string SentFiles::describe(const std::vector<std::string>& paths) const {
   std::string text;
   for (const std::string& source : paths)
     for (const std::string& path : list_below(source))
-      if (const auto file = target_.manifest.find(path); file != target_.manifest.end() && !file->second.is_seed)
+      if (const auto file = target_.manifest.find(path);
+          file != target_.manifest.end() && !file->second.is_seed)
         text += path + file->second.version;
   return text;
 }

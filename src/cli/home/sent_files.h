@@ -8,7 +8,8 @@ namespace panal::home {
 
 class SentFiles {
  public:
-  SentFiles(const Upload& upload, const std::string& directory, const ProjectStore& store, const FileLedger& ledger);
+  SentFiles(const Upload& upload, const std::string& directory, const ProjectStore& store,
+            const FileLedger& ledger);
 
   const std::string& root() const { return target_.root; }
   // The paths of the files whose content the sender still has to provide, below its root.

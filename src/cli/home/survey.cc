@@ -8,7 +8,8 @@ namespace panal::home {
 // Returns the directory from which Compose has created the containers, or an empty string.
 static Result<std::string> read_containers(const compose::Context& ctx, const std::string& project,
                                            HomeSurvey& survey) {
-  TRY(auto summaries, ctx.client.containers().list({.all = true, .filters = compose::project_filter(project)}));
+  TRY(auto summaries,
+      ctx.client.containers().list({.all = true, .filters = compose::project_filter(project)}));
   std::ranges::sort(summaries, {}, &client::ContainerSummary::created);
   std::string directory;
   for (const client::ContainerSummary& summary : summaries) {
@@ -32,7 +33,8 @@ static std::string choose_new_directory(const ProjectStore& store, const std::st
   const std::string below = upload.subdirectory.empty() ? "" : "/" + clean_path(upload.subdirectory);
   const std::string shared = projects_dir + "/" + upload.repository + below;
   // Two projects from the same files must not share their data.
-  if (!below.empty() && is_valid_name(upload.repository, 1) && !store.is_claimed_by_another(shared)) return shared;
+  if (!below.empty() && is_valid_name(upload.repository, 1) && !store.is_claimed_by_another(shared))
+    return shared;
   return projects_dir + "/" + request.project + below;
 }
 
@@ -45,7 +47,8 @@ Result<HomeSurvey> survey_home(const compose::Context& ctx, const ProjectStore& 
   if (!request.current.content.empty()) {
     TRY(survey.previous, decode_json<compose::ReleaseContent>(request.current.content));
     // A later release may reject what an earlier one has loaded. The containers then describe it.
-    if (auto loaded = compose::load_recorded_project(survey.previous->inputs)) survey.previous_project = std::move(*loaded);
+    if (auto loaded = compose::load_recorded_project(survey.previous->inputs))
+      survey.previous_project = std::move(*loaded);
     if (!request.is_move || exists(survey.previous->directory)) known = survey.previous->directory;
   }
 

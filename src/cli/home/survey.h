@@ -1,4 +1,5 @@
-// What a preparation knows before it loads the project: its containers, its current release and its directory.
+// What a preparation knows before it loads the project: its containers, its current release and its
+// directory.
 #pragma once
 #include "cli/compose/operations/containers.h"
 #include "cli/home/messages.h"
@@ -16,7 +17,7 @@ struct HomeSurvey {
   FileLedger ledger;
   DirectoryClaim claim;
 
-  std::string directory;       // empty until the sender's upload shows where a new one belongs
+  std::string directory;           // empty until the sender's upload shows where a new one belongs
   bool is_sender_at_home = false;  // Its directory is the project's.
 };
 

@@ -22,7 +22,8 @@ static Result<compose::ReleaseContent> read_release_content(const client::Projec
                                                             const std::string& revision) {
   TRY(const client::HomeReleaseInfo info, api.read_release(revision));
   if (info.release.content.empty())
-    return fail(Code::kNotFound, "only a project with a home keeps its files: use \"panal stack export\" instead");
+    return fail(Code::kNotFound,
+                "only a project with a home keeps its files: use \"panal stack export\" instead");
   return decode_json<compose::ReleaseContent>(info.release.content);
 }
 
@@ -70,14 +71,16 @@ Result<bool> remove_project(const client::Client& client, const std::string& sta
   if (!has_home) return compose::remove_stack(client, stack, compose::print_line, print_error);
 
   for (const std::string& service : info->home->services)
-    print_escaped_line(fmt::format("Removing container {} on {}", compose::scoped_name(stack, service), info->home->hostname));
+    print_escaped_line(fmt::format("Removing container {} on {}", compose::scoped_name(stack, service),
+                                   info->home->hostname));
   TRY(const std::vector<std::string> warnings, api.remove_home());
   for (const std::string& warning : warnings) print_stack_warning(warning);
   // The swarm learns a moment later that the containers have left its networks.
   for (int poll = 0;; ++poll) {
     std::vector<std::string> errors;
-    const auto removed = compose::remove_stack(client, stack, poll == 0 ? compose::print_line : [](const std::string&) {},
-                                               [&errors](const std::string& text) { errors.push_back(text); });
+    const auto removed = compose::remove_stack(
+        client, stack, poll == 0 ? compose::print_line : [](const std::string&) {},
+        [&errors](const std::string& text) { errors.push_back(text); });
     if (removed) return true;
     if (poll == kDetachPolls) return fail(Code::kConflict, join(errors, "\n"));
     std::this_thread::sleep_for(100ms);
@@ -88,8 +91,9 @@ bool print_home_hint(const Session& session) {
   const std::string& stack = session.args.positional[0];
   const auto info = client::ProjectApi(session.client, stack).inspect();
   if (!info || !info->home || info->home->services.empty()) return false;
-  print_error(fmt::format("The containers of {} run on {}: see \"panal status\", or \"panal compose -p {} ps\" there.",
-                          join(info->home->services, ", "), info->home->hostname, stack));
+  print_error(fmt::format(
+      "The containers of {} run on {}: see \"panal status\", or \"panal compose -p {} ps\" there.",
+      join(info->home->services, ", "), info->home->hostname, stack));
   return true;
 }
 
@@ -100,14 +104,16 @@ void add_fields_at_home(const client::ProjectApi& api, const std::string& from, 
   for (const std::string& revision : {from, to}) {
     const auto content = read_release_content(api, revision);
     if (!content || content->containers) return;
-    if (auto project = compose::load_recorded_project(content->inputs)) projects.push_back(std::move(*project));
+    if (auto project = compose::load_recorded_project(content->inputs))
+      projects.push_back(std::move(*project));
   }
   for (compose::PlannedChange& change : plan) {
-    if (projects.size() < 2 || change.kind != "container" || change.action != compose::PlannedChange::Action::kUpdate)
+    if (projects.size() < 2 || change.kind != "container" ||
+        change.action != compose::PlannedChange::Action::kUpdate)
       continue;
     const std::string service = change.name.substr(projects[0].name.size() + 1);
-    for (compose::FieldChange& field :
-         compose::diff_compose_services(*projects[0].find_service(service), *projects[1].find_service(service)))
+    for (compose::FieldChange& field : compose::diff_compose_services(*projects[0].find_service(service),
+                                                                      *projects[1].find_service(service)))
       if (field.field != "image") change.fields.push_back(std::move(field));
     if (change.fields.empty()) change.fields.push_back({.field = "what it mounts or joins"});
   }

@@ -3,12 +3,13 @@
 namespace panal::compose {
 
 // The first row that applies decides.
-static std::string choose_version(const WantedFile& wanted, const FileRecord& record, const std::string& on_disk,
-                                  FileDirection direction, bool may_delete) {
+static std::string choose_version(const WantedFile& wanted, const FileRecord& record,
+                                  const std::string& on_disk, FileDirection direction, bool may_delete) {
   const bool is_forward = direction == FileDirection::kForward;
   if (wanted.is_seed) return is_forward && on_disk.empty() ? wanted.version : on_disk;
   if (wanted.version == record.version)
-    return is_forward && !wanted.version.empty() && (wanted.is_input || on_disk.empty()) ? wanted.version : on_disk;
+    return is_forward && !wanted.version.empty() && (wanted.is_input || on_disk.empty()) ? wanted.version
+                                                                                         : on_disk;
   if (!is_forward && record.variants.contains(wanted.version)) return record.variants.at(wanted.version);
   if (!wanted.version.empty()) return wanted.version;
   return may_delete && record.is_written && on_disk == record.version ? "" : on_disk;

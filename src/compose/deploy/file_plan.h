@@ -1,7 +1,7 @@
 // Decides what happens to one file of a project's directory at home. This code does no I/O.
 //
-// A version names a file's content: a letter for its kind, and the SHA-256 of its bytes or of a link's target.
-// An empty one stands for no file.
+// A version names a file's content: a letter for its kind, and the SHA-256 of its bytes or of a link's
+// target. An empty one stands for no file.
 #pragma once
 #include <map>
 #include <string>
@@ -35,7 +35,7 @@ struct FileRecord {
 enum class FileDirection { kForward, kBack };
 
 struct FileOutcome {
-  std::string on_disk;     // the version that the disk has afterwards
+  std::string on_disk;      // the version that the disk has afterwards
   bool saves_copy = false;  // Someone else has written what it replaces.
   bool restarts = false;    // The containers that mount the file run with another version.
   FileRecord record = {};

@@ -61,7 +61,9 @@ Result<Project> record_project(ProjectInputs& inputs, const ReadFile& read) {
   // A shell has many variables, so it first tries without any, and without those that no file names.
   const auto try_without = [&](const std::function<bool(const std::string&)>& is_dropped) {
     ProjectInputs reduced = inputs;
-    const auto drops = [&](const auto& entry) { return !is_compose_setting(entry.first) && is_dropped(entry.first); };
+    const auto drops = [&](const auto& entry) {
+      return !is_compose_setting(entry.first) && is_dropped(entry.first);
+    };
     if (std::erase_if(reduced.environment, drops) == 0) return;
     if (const auto other = load_recorded_project(reduced); other && is_same_project(*other, project))
       inputs.environment = std::move(reduced.environment);

@@ -16,8 +16,8 @@ struct ProjectInputs {
   LoadOptions load_options() const;
 };
 
-// Loads the project, and fills in `inputs.contents`. Of `inputs.environment`, it keeps only the variables that
-// change the project.
+// Loads the project, and fills in `inputs.contents`. Of `inputs.environment`, it keeps only the variables
+// that change the project.
 Result<Project> record_project(ProjectInputs& inputs, const ReadFile& read);
 ReadFile make_recorded_reader(const ProjectInputs& inputs);
 Result<Project> load_recorded_project(const ProjectInputs& inputs);

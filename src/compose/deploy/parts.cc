@@ -61,11 +61,13 @@ class SwarmPartBuilder {
 
   SwarmPart build(ProjectForm form) && {
     YamlNode services = std::move(ensure_map(out_.project.model, "services"));
-    std::erase_if(services.entries, [this](const YamlEntry& entry) { return !places_.is_in_swarm(entry.key); });
+    std::erase_if(services.entries,
+                  [this](const YamlEntry& entry) { return !places_.is_in_swarm(entry.key); });
     for (YamlEntry& service : services.entries) {
       move_route_labels(service.value);
       replace_small_mounts(service.value);
-      for (const std::string_view field : {"attach", "expose", "pull_refresh_after"}) service.value.erase(field);
+      for (const std::string_view field : {"attach", "expose", "pull_refresh_after"})
+        service.value.erase(field);
     }
     if (form == ProjectForm::kWithHome) keep_what_is_used(services);
     out_.project.model.at("services") = std::move(services);
@@ -73,7 +75,8 @@ class SwarmPartBuilder {
   }
 
  private:
-  void add_file(YamlNode& service, const std::string& source, const std::string& target, const SmallFile& file) {
+  void add_file(YamlNode& service, const std::string& source, const std::string& target,
+                const SmallFile& file) {
     const std::string section = file.is_private ? "secrets" : "configs";
     // The name must not depend on where a client has the project.
     const std::string& dir = out_.project.dir;
@@ -83,7 +86,8 @@ class SwarmPartBuilder {
         make_string_map({{"name", scoped_name(out_.project.name, key)}, {"file", source}});
     out_.files[source] = base64_decode(file.content).value_or("");
     append_item(service, section,
-                make_string_map({{"source", key}, {"target", target}, {"mode", file.is_executable ? "0555" : "0444"}}));
+                make_string_map(
+                    {{"source", key}, {"target", target}, {"mode", file.is_executable ? "0555" : "0444"}}));
   }
 
   void replace_small_mounts(YamlNode& service) {
@@ -92,7 +96,8 @@ class SwarmPartBuilder {
     for (YamlNode& mount : std::exchange(service.at("volumes").items, {})) {
       const std::string source = mount.text_of("source"), target = mount.text_of("target");
       const auto files = places_.files.find(source);
-      if (mount.text_of("type") != "bind" || !is_enabled(mount, "read_only") || files == places_.files.end()) {
+      if (mount.text_of("type") != "bind" || !is_enabled(mount, "read_only") ||
+          files == places_.files.end()) {
         kept.push_back(std::move(mount));
         continue;
       }
@@ -125,7 +130,8 @@ class SwarmPartBuilder {
       YamlNode& network = entry.value;
       if (needs_overlay_beside(network)) {
         network.at("name").text += kOverlaySuffix;
-        for (const std::string_view field : {"driver", "driver_opts", "ipam", "enable_ipv6"}) network.erase(field);
+        for (const std::string_view field : {"driver", "driver_opts", "ipam", "enable_ipv6"})
+          network.erase(field);
       }
       if (!is_enabled(network, "external")) network.at("attachable") = YamlNode::boolean(true);
     }
@@ -163,16 +169,16 @@ Project make_home_part(Project project) {
   return project;
 }
 
-std::map<std::string, std::vector<std::string>> find_overlay_aliases(const Project& project,
-                                                                     const std::set<std::string>& swarm_services,
-                                                                     const std::string& service) {
+std::map<std::string, std::vector<std::string>> find_overlay_aliases(
+    const Project& project, const std::set<std::string>& swarm_services, const std::string& service) {
   std::map<std::string, std::vector<std::string>> aliases;
   for (const YamlEntry& attachment : field_or_empty(*project.find_service(service), "networks").entries) {
     const YamlNode* network = find_sorted(project.section("networks"), attachment.key);
     const auto uses_it = [&](const std::string& other) {
       return find_path(*project.find_service(other), {"networks", attachment.key}) != nullptr;
     };
-    if (!network || !needs_overlay_beside(*network) || std::ranges::none_of(swarm_services, uses_it)) continue;
+    if (!network || !needs_overlay_beside(*network) || std::ranges::none_of(swarm_services, uses_it))
+      continue;
     std::vector<std::string>& names = aliases[network->text_of("name") + kOverlaySuffix];
     names = texts_of(attachment.value.find("aliases"));
     names.push_back(service);

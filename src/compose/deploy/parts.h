@@ -12,7 +12,7 @@ namespace panal::compose {
 inline const std::string kOverlaySuffix = "_swarm";
 
 struct SwarmPart {
-  Project project;                            // It has only the swarm services, and what they use.
+  Project project;                           // It has only the swarm services, and what they use.
   std::map<std::string, std::string> files;  // the content of the configs and secrets that replace mounts
 };
 SwarmPart make_swarm_part(const Project& project, const ProjectPlaces& places, ProjectForm form,
@@ -21,9 +21,8 @@ SwarmPart make_swarm_part(const Project& project, const ProjectPlaces& places, P
 // Returns the project as the converger at home needs it. The swarm creates its overlay networks.
 Project make_home_part(Project project);
 // Returns the aliases of a service at home, by the name of each overlay network that it has to join.
-std::map<std::string, std::vector<std::string>> find_overlay_aliases(const Project& project,
-                                                                     const std::set<std::string>& swarm_services,
-                                                                     const std::string& service);
+std::map<std::string, std::vector<std::string>> find_overlay_aliases(
+    const Project& project, const std::set<std::string>& swarm_services, const std::string& service);
 
 struct ProjectOrder {
   std::vector<std::string> swarm_services;

@@ -58,14 +58,15 @@ class ServicePlacer {
       if (place.is_in_swarm) check_swarm_service(service);
     }
     if (errors_.empty()) return std::move(out_);
-    return fail(Code::kUnsupported,
-                "the Compose file uses options that swarm services do not support:\n  " + join(errors_, "\n  "));
+    return fail(Code::kUnsupported, "the Compose file uses options that swarm services do not support:\n  " +
+                                        join(errors_, "\n  "));
   }
 
  private:
   const YamlNode* find_volume(const YamlNode& mount) const {
-    return mount.text_of("type") == "volume" ? find_sorted(project_.section("volumes"), mount.text_of("source"))
-                                             : nullptr;
+    return mount.text_of("type") == "volume"
+               ? find_sorted(project_.section("volumes"), mount.text_of("source"))
+               : nullptr;
   }
 
   bool is_cluster_volume(const YamlNode& mount) const {
@@ -101,7 +102,8 @@ class ServicePlacer {
   // Returns the fields as paths below the service.
   std::vector<std::string> find_ignored_fields(const YamlEntry& service) const {
     std::vector<std::string> fields = ignored_service_fields(service.value);
-    std::erase_if(fields, [](const std::string& field) { return std::ranges::count(kHarmlessFields, field) > 0; });
+    std::erase_if(fields,
+                  [](const std::string& field) { return std::ranges::count(kHarmlessFields, field) > 0; });
     return fields;
   }
 
@@ -152,7 +154,9 @@ class ServicePlacer {
 
   void check_swarm_service(const YamlEntry& entry) {
     const YamlNode& service = entry.value;
-    const auto reject = [&](const std::string& text) { errors_.push_back("services." + entry.key + "." + text); };
+    const auto reject = [&](const std::string& text) {
+      errors_.push_back("services." + entry.key + "." + text);
+    };
     for (const std::string& rejection : rejected_service_fields(project_, service)) reject(rejection);
     for (const std::string& field : find_ignored_fields(entry)) reject(field + ": tasks cannot have it");
     if (attached_services_.contains(entry.key))

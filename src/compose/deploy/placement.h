@@ -17,7 +17,7 @@ constexpr size_t kMaxSmallFileBytes = 500 << 10, kMaxSmallFilesInMount = 64;
 
 // A file of the project that a swarm service gets in place of a bind mount.
 struct SmallFile {
-  std::string path = {};  // below the mount; empty if the mount is this file
+  std::string path = {};     // below the mount; empty if the mount is this file
   std::string content = {};  // in base64
   bool is_executable = false;
   bool is_private = false;  // Not everyone can read it, so it becomes a secret.

@@ -55,18 +55,22 @@ static std::string describe_references(const Project& project, const YamlNode& s
   return text;
 }
 
-HomeService describe_home_service(const Project& project, const std::string& name, const std::string& image_id,
-                                  const std::string& extra, const Digest& digest) {
+HomeService describe_home_service(const Project& project, const std::string& name,
+                                  const std::string& image_id, const std::string& extra,
+                                  const Digest& digest) {
   const YamlNode& service = *project.find_service(name);
   HomeService out{.name = name, .image = service_image(project, name), .image_id = image_id};
-  if (const YamlNode* count = service.find("scale") ? service.find("scale") : find_path(service, {"deploy", "replicas"}))
+  if (const YamlNode* count =
+          service.find("scale") ? service.find("scale") : find_path(service, {"deploy", "replicas"}))
     out.replicas = static_cast<uint64_t>(std::max<int64_t>(to_integer(*count), 0));
-  if (const YamlNode* update = find_path(service, {"deploy", "update_config"}); update && update->find("monitor"))
+  if (const YamlNode* update = find_path(service, {"deploy", "update_config"});
+      update && update->find("monitor"))
     out.monitor = nanoseconds_field(*update, "monitor");
   out.must_complete = project.awaited_services.contains(name);
-  out.has_writable_mount = std::ranges::any_of(field_or_empty(service, "volumes").items, [](const YamlNode& mount) {
-    return !is_enabled(mount, "read_only") && mount.text_of("type") != "tmpfs";
-  });
+  out.has_writable_mount =
+      std::ranges::any_of(field_or_empty(service, "volumes").items, [](const YamlNode& mount) {
+        return !is_enabled(mount, "read_only") && mount.text_of("type") != "tmpfs";
+      });
   for (const YamlNode& port : field_or_empty(service, "ports").items)
     if (const auto number = parse_int(split(port.text_of("published"), '-').front()))
       out.published_ports.push_back(static_cast<uint16_t>(*number));

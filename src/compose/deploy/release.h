@@ -18,8 +18,8 @@ struct CapturedContainer {
 struct ReleaseContent {
   ProjectInputs inputs = {};
   std::string directory = {};
-  std::string root = {};                         // It mirrors the root of the repository.
-  Variables stored_variables = {};               // from --env
+  std::string root = {};                          // It mirrors the root of the repository.
+  Variables stored_variables = {};                // from --env
   std::vector<std::string> unset_variables = {};  // those that the files refer to without a default
   std::vector<std::string> swarm_services = {};
   std::string manifest = {};  // the digest of the list of files that Panal has written; empty: none
@@ -32,7 +32,8 @@ struct ReleaseContent {
 struct ReleaseOrigin {
   std::string copy = {};  // the host, the directory and any commit
   int64_t time = 0;       // of its last change, in Unix seconds
-  bool is_sent = false;  // It comes from another directory than the project's, so its deployment writes files.
+  bool is_sent =
+      false;  // It comes from another directory than the project's, so its deployment writes files.
   std::string manifest = {}, seeds = {};  // the digests of the lists of those files
 };
 
@@ -42,8 +43,9 @@ std::vector<std::string> list_mounted_paths(const Project& project, const YamlNo
 std::vector<std::string> list_build_paths(const Project& project, const YamlNode& service);
 
 // `extra` is whatever else restarts the service when it changes.
-HomeService describe_home_service(const Project& project, const std::string& name, const std::string& image_id,
-                                  const std::string& extra, const Digest& digest);
+HomeService describe_home_service(const Project& project, const std::string& name,
+                                  const std::string& image_id, const std::string& extra,
+                                  const Digest& digest);
 // Names the fields that differ. It shows no value that may be a secret.
 std::vector<FieldChange> diff_compose_services(const YamlNode& before, const YamlNode& after);
 

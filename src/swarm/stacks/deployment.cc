@@ -91,7 +91,8 @@ Result<Command> cancel_deployment(const Context& context, const std::string& sta
     command.transition->failure = {std::move(reason)};
     return command;
   }
-  const bool is_home_restored = !deployment.current_plan().home || deployment.home.find_run(HomeAction::kRestore);
+  const bool is_home_restored =
+      !deployment.current_plan().home || deployment.home.find_run(HomeAction::kRestore);
   if (deployment.undo && deployment.pending_steps().empty() && is_home_restored) {
     Command command = move_deployment(context, stack, deployment, DeploymentState::kRolledBack);
     command.author.restored_revision = deployment.undo->restored_revision;
@@ -101,9 +102,9 @@ Result<Command> cancel_deployment(const Context& context, const std::string& sta
   }
   if (const std::string job = name_running_job(context.store, context.store.stacks.at(stack), context.now);
       !job.empty() && deployment.is_atomic() && jobs == RunningJobs::kSpare)
-    return fail(Code::kConflict,
-                "the job " + job +
-                    " is running, and a rollback may interrupt it: wait for it, or add --force");
+    return fail(
+        Code::kConflict,
+        "the job " + job + " is running, and a rollback may interrupt it: wait for it, or add --force");
   Command command = fail_deployment(context, stack, deployment, {std::move(reason)});
   command.transition->stops_jobs = jobs == RunningJobs::kStop;
   return command;

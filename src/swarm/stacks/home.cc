@@ -27,16 +27,17 @@ const Node* find_home_node(const Store& store, const ProjectHome& home) {
         node.state == NodeState::kReady)
       successors.push_back(&node);
   if (successors.size() > 1)
-    std::erase_if(successors, [&home](const Node* node) { return node->description.hostname != home.hostname; });
+    std::erase_if(successors,
+                  [&home](const Node* node) { return node->description.hostname != home.hostname; });
   return successors.size() == 1 ? successors.front() : recorded;
 }
 
 std::vector<std::string> find_projects_at(const Store& store, const Node& node) {
   std::vector<std::string> projects;
   for (const auto& [name, history] : store.stacks)
-    if (const RecordedHome* current = history.current_home();
-        history.home && current && !current->release.services.empty() &&
-        find_home_node(store, *history.home) == &node)
+    if (const RecordedHome* current = history.current_home(); history.home && current &&
+                                                              !current->release.services.empty() &&
+                                                              find_home_node(store, *history.home) == &node)
       projects.push_back(name);
   return projects;
 }
@@ -130,7 +131,8 @@ static HomeOrder make_home_order(const StackHistory& history, const StackDeploym
       order.withheld.push_back(service.name);
     else if (run.action == HomeAction::kReturn)
       order.resumed.push_back(service.name);
-  if (const std::string prefix = scope_home_service(history, ""); deployment.failure.service.starts_with(prefix))
+  if (const std::string prefix = scope_home_service(history, "");
+      deployment.failure.service.starts_with(prefix))
     order.failed_service = deployment.failure.service.substr(prefix.size());
   return order;
 }
@@ -142,7 +144,8 @@ HomeRequest make_home_request(const Store& store, const StackHistory& history,
                       .run = name_open_run(deployment),
                       .swarm_id = store.cluster.meta.id,
                       .index = store.index};
-  if (const HomeRun* run = deployment.home.open_run()) request.order = make_home_order(history, deployment, *run);
+  if (const HomeRun* run = deployment.home.open_run())
+    request.order = make_home_order(history, deployment, *run);
   return request;
 }
 

@@ -1,7 +1,7 @@
 // What a deployment asks of its project's home. This code does no I/O and keeps no state.
 #pragma once
-#include "store/store.h"
 #include "model/home_messages.h"
+#include "store/store.h"
 
 namespace panal::stacks {
 

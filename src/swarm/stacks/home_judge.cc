@@ -22,10 +22,11 @@ PriorService describe_prior_service(const ObservedContainers& containers) {
     const ContainerFacts& facts = container->facts;
     const bool is_down = judge_container_facts(facts).state == WorkloadState::kFailing ||
                          facts.status == ContainerStatus::kRestarting;
-    prior.condition = std::max(prior.condition, is_down                                    ? PriorCondition::kDown
-                                                : facts.status == ContainerStatus::kExited ? PriorCondition::kFinished
-                                                : container->is_up                         ? PriorCondition::kRunning
-                                                                                           : PriorCondition::kStopped);
+    prior.condition =
+        std::max(prior.condition, is_down                                    ? PriorCondition::kDown
+                                  : facts.status == ContainerStatus::kExited ? PriorCondition::kFinished
+                                  : container->is_up                         ? PriorCondition::kRunning
+                                                                             : PriorCondition::kStopped);
     if (facts.listeners) ports.insert(facts.listeners->reachable.begin(), facts.listeners->reachable.end());
   }
   prior.ports.assign(ports.begin(), ports.end());
@@ -140,9 +141,10 @@ class HomeObserver {
     using enum HomeState;
     const auto found = containers_.find(service.name);
     const ObservedContainers containers = found == containers_.end() ? ObservedContainers() : found->second;
-    HomeVerdict worst = containers.size() < service.replicas ? HomeVerdict{kFailed, "its container is missing"}
-                        : containers.empty()                 ? HomeVerdict{kServing, "no containers"}
-                                                             : HomeVerdict{kFinished, "finished"};
+    HomeVerdict worst = containers.size() < service.replicas
+                            ? HomeVerdict{kFailed, "its container is missing"}
+                        : containers.empty() ? HomeVerdict{kServing, "no containers"}
+                                             : HomeVerdict{kFinished, "finished"};
     const auto rank = [](HomeState state) {
       constexpr HomeState kWorstFirst[] = {kFailed, kJob, kStarting, kWaiting, kMonitor, kServing, kFinished};
       return std::ranges::find(kWorstFirst, state) - std::begin(kWorstFirst);
@@ -195,7 +197,9 @@ Judgment to_judgment(const std::string& scoped_name, const HomeVerdict& verdict,
   using enum HomeState;
   const HomeState state = verdict.state;
   if (state == kFinished || state == kServing || (state == kMonitor && goal == Goal::kStart))
-    return {.verdict = Judgment::Verdict::kVerified, .status = verdict.status, .has_finished = state == kFinished};
+    return {.verdict = Judgment::Verdict::kVerified,
+            .status = verdict.status,
+            .has_finished = state == kFinished};
   return {.verdict = state == kFailed ? Judgment::Verdict::kFailed : Judgment::Verdict::kOpen,
           .status = state == kFailed ? "failed" : verdict.status,
           .failure = {"service " + scoped_name + ": " + verdict.status, scoped_name},

@@ -100,7 +100,8 @@ std::optional<Command> HomeTurn::finish(Decision& decision) const {
 std::vector<std::string> HomeTurn::list_returned_services() const {
   std::vector<std::string> names;
   if (const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn); run && run->error.empty())
-    for (const std::string& service : run->services) names.push_back(scope_home_service(input_.history, service));
+    for (const std::string& service : run->services)
+      names.push_back(scope_home_service(input_.history, service));
   return names;
 }
 

@@ -229,7 +229,8 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
                               : prior == Condition::kDown                                ? kAlreadyDown
                                                                                          : kUnchanged;
     const HomeService* replaced = newer && changed.contains(service) ? newer->release.find(service) : nullptr;
-    const bool had_failed = deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
+    const bool had_failed =
+        deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
     members.push_back({.name = name,
                        .role = role,
                        .judgment = with_deadlines(to_judgment(name, verdict), name),
@@ -254,12 +255,13 @@ std::optional<Decision> DeploymentJudge::check_exits_at_home(std::vector<std::st
       continue;
     const std::string name = scope_home_service(history_, service);
     if (server != obsolete.end() && !deployment_.home.prior->contains(service))
-      return Decision{DeploymentResult::kFailed,
-                      {fmt::format("service {}: its container has exited with code 0, but it may replace {}: if "
-                                   "it is a one-time command, stop that service first",
-                                   name, scope_home_service(history_, *server)),
-                       name},
-                      /*calls_for_undo=*/true};
+      return Decision{
+          DeploymentResult::kFailed,
+          {fmt::format("service {}: its container has exited with code 0, but it may replace {}: if "
+                       "it is a one-time command, stop that service first",
+                       name, scope_home_service(history_, *server)),
+           name},
+          /*calls_for_undo=*/true};
     warnings.push_back("service " + name + " is not running: its container has exited with code 0");
   }
   return std::nullopt;
@@ -470,7 +472,8 @@ Decision DeploymentJudge::decide_result() {
                                                              : DeploymentResult::kFailed};
   CHECK(deployment_.pending_steps().empty());
   // The home prunes only after a success, which can then no longer be undone.
-  if (!deployment_.undo && deployment_.home.find_run(HomeAction::kPrune)) return {DeploymentResult::kSucceeded};
+  if (!deployment_.undo && deployment_.home.find_run(HomeAction::kPrune))
+    return {DeploymentResult::kSucceeded};
   const std::vector<Member> members = judge_members();
   const Decision decision = plan_.restored_revision ? decide_going_back(members) : decide_forward(members);
   CHECK(!decision.calls_for_undo ||

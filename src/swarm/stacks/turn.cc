@@ -330,7 +330,8 @@ class TurnTaker {
     std::vector<std::string> returned = home_.list_returned_services();
     Command command = move_to(state);
     if (!decision.returning.empty() && may_write) {
-      TRY(command, sign(return_to_newer_versions(context_, history_, deployment_, decision.returning), state));
+      TRY(command,
+          sign(return_to_newer_versions(context_, history_, deployment_, decision.returning), state));
       returned.insert(returned.end(), decision.returning.begin(), decision.returning.end());
     }
     if (!returned.empty()) {

@@ -36,12 +36,15 @@ static void warn_about_ignored_fields(const YamlNode& service, const std::string
 static Result<> check_has_no_swarm_services(const Context& ctx, const Project& project) {
   const std::string stack_label = kStackLabel + "=" + project.name;
   const auto networks = ctx.client.networks().list(client::Filters().add("label", stack_label));
-  const auto is_beside_own = [](const client::NetworkSummary& network) { return network.name.ends_with(kOverlaySuffix); };
+  const auto is_beside_own = [](const client::NetworkSummary& network) {
+    return network.name.ends_with(kOverlaySuffix);
+  };
   if (!networks || std::ranges::none_of(*networks, is_beside_own)) return {};
   if (const auto info = client::ProjectApi(ctx.client, project.name).inspect();
       info && (!info->home || info->service_count == info->home->services.size()))
     return {};
-  return fail(Code::kConflict, "some services of " + project.name + " run in the swarm: use \"panal deploy\"");
+  return fail(Code::kConflict,
+              "some services of " + project.name + " run in the swarm: use \"panal deploy\"");
 }
 
 Result<> Converger::create_resources() {
@@ -74,12 +77,14 @@ Result<std::map<std::string, ContainerChanges>> Converger::preview() {
   for (const std::string& name : selection_.service_names()) {
     const YamlNode& service = service_node(name);
     const bool is_forced =
-        std::ranges::any_of(field_or_empty(service, "networks").entries,
-                            [&](const YamlEntry& network) { return outdated_networks.contains(network.key); }) ||
+        std::ranges::any_of(
+            field_or_empty(service, "networks").entries,
+            [&](const YamlEntry& network) { return outdated_networks.contains(network.key); }) ||
         std::ranges::any_of(namespace_owners(service),
                             [&](const std::string& owner) { return !changes[owner].recreate.empty(); });
     changes[name] = plan_container_changes(
-        containers_[name], desired_state(name, is_forced ? RecreatePolicy::kAlways : RecreatePolicy::kIfChanged));
+        containers_[name],
+        desired_state(name, is_forced ? RecreatePolicy::kAlways : RecreatePolicy::kIfChanged));
   }
   return changes;
 }

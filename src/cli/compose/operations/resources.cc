@@ -102,7 +102,8 @@ bool should_recreate_volume(const Project& project, const client::VolumeSummary&
 
 }  // namespace
 
-Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project, const YamlEntry& network) {
+Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project,
+                                         const YamlEntry& network) {
   const std::string name = network.value.text_of("name");
   const auto existing = ctx.client.networks().inspect(name);
   if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());

@@ -21,7 +21,8 @@ struct InspectedNetwork {
   bool exists = false, is_outdated = false;
 };
 // Fails if another part of the file, or a stack, has created a network of that name.
-Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project, const YamlEntry& network);
+Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project,
+                                         const YamlEntry& network);
 
 struct EnsuredNetwork {
   std::string name;  // as the daemon reports it

@@ -42,7 +42,8 @@ static Result<> check_has_no_anonymous_volume(const Context& ctx, const std::str
 
 Result<> mark_displaced_services(const Context& ctx, const std::string& stack, StackSteps& steps,
                                  Sender sender, const Json& project) {
-  const DeployOptions options{.atomic = Atomic::kAwaited, .project = project, .warn = [](const std::string&) {}};
+  const DeployOptions options{
+      .atomic = Atomic::kAwaited, .project = project, .warn = [](const std::string&) {}};
   TRY(const Plan plan, preview_steps(ctx.client, stack, steps, options, sender));
   // The daemon rejects the request itself, and records that in the audit log.
   if (const auto accepted = check_nothing_is_rejected(plan); !accepted)

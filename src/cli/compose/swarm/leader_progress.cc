@@ -213,8 +213,8 @@ Result<std::optional<Outcome>> deploy_through_leader(const client::Client& clien
                     {"Timeout", options.timeout.count()},
                     {"Verify", to_json(made.kept)}});
   if (!options.project.is_null()) request["Project"] = options.project;
-  const size_t service_count =
-      std::ranges::count_if(made.steps, is_service_write) + made.kept.size() + array_at(options.project, {"Release", "Services"}).size();
+  const size_t service_count = std::ranges::count_if(made.steps, is_service_write) + made.kept.size() +
+                               array_at(options.project, {"Release", "Services"}).size();
   LeaderProgress progress(client, stack, made.steps, service_count, is_awaited, options);
 
   TRYV(check_is_not_cancelled(options));

@@ -31,7 +31,7 @@ struct DeployOptions {
 
   ImageOptions images = {};  // PullPolicy::kMissing keeps the digest of an unchanged image.
   ResolveImage resolve_image = ResolveImage::kAlways;
-  bool keeps_images = false;         // An unchanged reference keeps its digest, unless `pull_policy` is always.
+  bool keeps_images = false;  // An unchanged reference keeps its digest, unless `pull_policy` is always.
   bool resolves_in_dry_run = false;  // Otherwise, a dry run assumes that no tag has moved.
   bool send_credentials = false;     // gives the nodes the user's registry credentials
   bool shows_progress = true;        // on stderr

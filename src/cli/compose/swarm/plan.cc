@@ -62,10 +62,11 @@ static void add_content_changes(const std::vector<std::string>& names, Plan& pla
 static void add_home_changes(const JsonArray& changes, Plan& plan) {
   for (const Json& change : changes) {
     const Json *before = find_at(change, {"Before"}), *after = find_at(change, {"After"});
-    PlannedChange& entry = plan.emplace_back(
-        PlannedChange{.action = !before ? Action::kCreate : after ? Action::kUpdate : Action::kRemove,
-                      .kind = "container",
-                      .name = string_at(change, {"Name"})});
+    PlannedChange& entry = plan.emplace_back(PlannedChange{.action = !before ? Action::kCreate
+                                                                     : after ? Action::kUpdate
+                                                                             : Action::kRemove,
+                                                           .kind = "container",
+                                                           .name = string_at(change, {"Name"})});
     if (!before) entry.image = string_at(*after, {"Image"});
     if (!before || !after) continue;
     if (string_at(*before, {"Image"}) != string_at(*after, {"Image"}))

@@ -37,8 +37,8 @@ Result<int> roll_back_stack(const client::Client& client, const std::string& sta
   on_accepted(rollback);
   if (!rollback.id.empty()) {
     const client::Client reader = with_new_deployment_id(client);
-    TRY(const Outcome outcome,
-        follow_rollback(reader, stack, rollback.id, rollback.services.size() + rollback.at_home.size(), options));
+    TRY(const Outcome outcome, follow_rollback(reader, stack, rollback.id,
+                                               rollback.services.size() + rollback.at_home.size(), options));
     return outcome.exit_code;
   }
 
