@@ -1,9 +1,11 @@
 #include "cli/home/agent.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
+
+#include <thread>
 
 #include "cli/command/session.h"
 #include "cli/home/converge.h"
@@ -44,8 +46,15 @@ static Result<std::string> respond(const std::string& bin_dir, std::span<const s
                                    : respond_to_order(ctx, arguments[1], text);
 }
 
+// The next daemon gets the order again, so this process and its builds must not outlive the one that reads
+// the response.
+static void end_with_daemon() {
+  pollfd response{.fd = kResponseFd, .events = 0, .revents = 0};
+  if (::poll(&response, 1, -1) == 1 && (response.revents & POLLERR) != 0) ::kill(0, SIGKILL);
+}
+
 int run_home_agent(const std::string& bin_dir, std::span<const std::string> arguments) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // The next daemon gets the order again.
+  if (::getpgrp() == ::getpid() && arguments.size() == 3) std::thread(end_with_daemon).detach();
   ::fcntl(kResponseFd, F_SETFD, FD_CLOEXEC);
   ::umask(022);
   ::setenv("HOME", "/root", /*overwrite=*/0);

@@ -1,0 +1,109 @@
+"""`panal deploy` on a machine that is not the project's home."""
+
+import os
+
+from projects.fixture import Copy, ProjectCase, compose_file, containers, runs, service
+
+WEB = service("grep -q valid /site.conf && sleep 999", volumes=["./site.conf:/site.conf:ro", "../shared:/shared:ro"])
+DB = service(volumes=["./data:/data"])
+
+
+class FromElsewhereTest(ProjectCase):
+    def setUp(self):
+        super().setUp()
+        self.worker = self.cluster.host(2)
+        self.worker.load("alpine")
+        self.addCleanup(self.worker.remove_images)
+        self.addCleanup(self.remove_projects)
+
+    def repository(self, node, root):
+        repository = self.copy(node, root)
+        for name, text in {"shop/compose.yaml": compose_file(web=WEB, db=DB), "shop/site.conf": "valid 1", "shop/data/.gitkeep": "",
+                           "shared/logo": "logo", "other/compose.yaml": "unused"}.items():
+            repository.write(name, text)
+        repository.commit()
+        return repository, self.copy(node, root + "/shop")
+
+    def test_tracked_files_reach_a_worker_and_an_undo_restores_them(self):
+        repository, laptop = self.repository(3, "/home/user/home")
+        laptop.write("data/laptop.db", "private")
+        home = self.worker.data_root + "/projects/home"
+        self.assertIn(f"write {home}/shop/site.conf", laptop.deploy("--node", "node2", "--dry-run").check().out)
+        self.assertFalse(os.path.exists(home))
+        laptop.deploy("--node", "node2").check()
+        self.assertEqual(sorted(os.listdir(home)), ["shared", "shop"])
+        self.assertEqual(self.worker.exec("shop-db-1", "ls", "/data").out, "")
+        first = runs(self.worker)
+        self.assertIn("up to date", laptop.deploy().check().out)
+
+        laptop.write("site.conf", "valid 2")
+        self.assertIn("restart container shop_web", laptop.deploy().check().out)
+        self.assertEqual(self.worker.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid 2")
+        self.assertEqual(runs(self.worker)["shop-db-1"], first["shop-db-1"])
+        laptop.write("site.conf", "broken")
+        self.assertFails(laptop.deploy(), "exited with code 1", code=2)
+        self.assertEqual(self.worker.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid 2")
+        self.panal("stack", "rollback", "shop").check()
+        self.assertEqual(self.worker.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid 1")
+
+        self.worker.exec("shop-db-1", "touch", "/data/orders")
+        self.assertFails(laptop.deploy("--node", "node1", "--yes"), "the project has data at its home")
+        repository.write("shop/compose.yaml", compose_file(db=service(volumes=["../../../escape:/data"])))
+        self.assertFails(laptop.deploy("--yes"), "outside the repository")
+        self.panal("stack", "rm", "shop").check()
+        self.assertEqual(containers(self.worker), {})
+        self.assertTrue(os.path.exists(home + "/shop/data/orders"))
+
+    def test_a_persons_directory_keeps_its_untracked_files_and_its_owner(self):
+        _, server = self.repository(1, "/home/user/checkout")
+        server.write(".env", "MODE=production")
+        server.write("compose.override.yaml", "services: {db: {environment: ['MODE=${MODE}']}}")
+        server.write("site.conf", "valid, edited on the server")
+        server.run("chown", "-R", "1000:1000", "..").check()
+        server.panal("compose", "up", "-d").check()
+        before = runs(self.manager)
+        _, laptop = self.repository(3, "/home/user/home")
+        laptop.write(".env", "MODE=development")
+
+        self.assertFails(laptop.deploy(), "lives in /home/user/checkout/shop", "--yes")
+        saved = laptop.deploy("--yes").check().out.split("is kept as ")[1].split(")")[0]
+        with open(saved) as file:
+            self.assertEqual(file.read(), "valid, edited on the server")
+        self.assertEqual((server.read("site.conf"), os.stat(server.path("site.conf")).st_uid), ("valid 1", 1000))
+        self.assertEqual(self.manager.exec("shop-db-1", "printenv", "MODE").out.strip(), "production")
+        self.assertEqual(runs(self.manager)["shop-db-1"], before["shop-db-1"])
+        self.panal("stack", "rollback", "shop").check()
+        self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid, edited on the server")
+
+        os.rename(server.path("../shared"), self.manager.path("/home/user/elsewhere"))
+        os.symlink("/home/user/elsewhere", server.path("../shared"))
+        laptop.write("../shared/logo", "new")
+        self.assertFails(laptop.deploy(), "leads out of /home/user/checkout")
+
+    def test_without_git_it_builds_and_writes_mounts_only_where_they_are_absent(self):
+        laptop = self.copy(3)
+        built = {**service(volumes=["./data:/data"], environment={"KEY": "${KEY}"}), "build": "app"}
+        del built["image"]
+        laptop.describe(web=built)
+        laptop.write("app/Dockerfile", "FROM alpine\nCOPY version /\n")
+        laptop.write("app/version", "1")
+        laptop.write("data/seed", "first")
+        self.assertFails(laptop.deploy("--node", "node2", KEY="from the shell"), "needs the variable KEY")
+        laptop.deploy("--node", "node2", "-e", "KEY", KEY="stored").check()
+        laptop.write("app/version", "2")
+        laptop.write("data/seed", "second")
+        self.assertIn("stays as it is", laptop.deploy().check().err)
+        self.assertEqual(self.worker.exec("shop-web-1", "sh", "-c", "cat /version /data/seed; echo $KEY").out.strip(), "2firststored")
+
+        stale = Copy(self.cluster.host(3), "/home/user/old/shop", self.manager)
+        stale.describe(web=service(volumes=["./data:/data"]))
+        os.utime(stale.path("compose.yaml"), (0, 0))
+        self.assertFails(stale.deploy(), "Your copy is older")
+
+    def test_a_project_without_data_moves(self):
+        shop = self.copy()
+        shop.describe(web=service())
+        shop.deploy().check()
+        self.assertFails(shop.deploy("--node", "node2"), "are removed before")
+        shop.deploy("--node", "node2", "--yes").check()
+        self.assertEqual((set(runs(self.manager)), set(runs(self.worker))), (set(), {"shop-web-1"}))
