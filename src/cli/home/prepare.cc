@@ -124,6 +124,7 @@ class Preparer {
     out_.warnings = project_.warnings;
     content_.unset_variables.assign(project_.unset_variables.begin(), project_.unset_variables.end());
     content_.directory = survey_.directory;
+    content_.is_in_data_root = is_own_directory();
     return sent_ ? select_sent_files() : Result<>{};
   }
 

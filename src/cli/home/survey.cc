@@ -49,7 +49,8 @@ Result<HomeSurvey> survey_home(const compose::Context& ctx, const ProjectStore& 
     // A later release may reject what an earlier one has loaded. The containers then describe it.
     if (auto loaded = compose::load_recorded_project(survey.previous->inputs))
       survey.previous_project = std::move(*loaded);
-    if (!request.is_move || exists(survey.previous->directory)) known = survey.previous->directory;
+    if (!request.is_move || (!survey.previous->is_in_data_root && exists(survey.previous->directory)))
+      known = survey.previous->directory;
   }
 
   const auto is_senders = [&request](const std::string& path) {

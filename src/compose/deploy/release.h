@@ -19,6 +19,7 @@ struct ReleaseContent {
   ProjectInputs inputs = {};
   std::string directory = {};
   std::string root = {};                          // It mirrors the root of the repository.
+  bool is_in_data_root = false;                   // Panal has chosen the directory.
   Variables stored_variables = {};                // from --env
   std::vector<std::string> unset_variables = {};  // those that the files refer to without a default
   std::vector<std::string> swarm_services = {};
@@ -69,6 +70,7 @@ void fields(A& a, ReleaseContent& content) {
   a("Inputs", content.inputs);
   a("Directory", content.directory);
   a("Root", content.root);
+  a.opt("InDataRoot", content.is_in_data_root);
   a.opt("StoredVariables", content.stored_variables);
   a.opt("UnsetVariables", content.unset_variables);
   a.opt("SwarmServices", content.swarm_services);

@@ -111,7 +111,7 @@ Result<DeploymentPlan> plan_rollback(const Context& context, const std::string& 
   const StackHistory history = stack_history(context.store, stack);
   TRY(DeploymentPlan plan,
       plan_going_back(context, history, make_rollback_target(context.store, history, rollback, nullptr),
-                      awaited == Awaited::kYes ? Removals::kLast : Removals::kFirst));
+                      awaited == Awaited::kYes && !history.home ? Removals::kLast : Removals::kFirst));
   plan.is_awaited = awaited == Awaited::kYes;
   if (history.home) plan.home.emplace();
   return plan;

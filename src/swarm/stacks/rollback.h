@@ -26,7 +26,8 @@ Result<Command> recreate_network(const Context& context, const std::string& stac
 // name of a removed network, secret or config takes its place, with a warning if the content may differ.
 Result<Command> roll_back_stack(const Context& context, const std::string& stack, const Rollback& rollback,
                                 std::vector<std::string>* warnings = nullptr);
-// Returns the same as the plan of a deployment. An awaited one prunes last.
+// Returns the same as the plan of a deployment. An awaited one prunes last, unless containers at home may
+// need the place of a service.
 enum class Awaited { kNo, kYes };
 Result<DeploymentPlan> plan_rollback(const Context& context, const std::string& stack,
                                      const Rollback& rollback, Awaited awaited);

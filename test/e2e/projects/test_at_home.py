@@ -107,7 +107,7 @@ class AtHomeTest(ProjectCase):
             shop.panal("build", "-q", "-t", "app", "image").check()
 
         def version():
-            return self.manager.exec("shop-web-1", "printenv", "VERSION").out.strip()
+            return self.manager.exec("shop-web-1", "sh", "-c", "echo $VERSION").out.strip()
 
         shop = self.copy()
         self.addCleanup(self.docker, "rmi", "-f", "app")
@@ -153,6 +153,7 @@ class WithoutSwarmTest(OwnHostCase):
         shop.deploy("--yes").check()
         self.host.power_off()
         self.host.power_on()
+        self.host.start()
         self.host.wait_running("shop-web-1")
         shop.describe(web=service("false"))
         self.assertFails(shop.deploy(), "returns to revision 1", code=2)

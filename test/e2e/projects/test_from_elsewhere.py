@@ -70,7 +70,7 @@ class FromElsewhereTest(ProjectCase):
         with open(saved) as file:
             self.assertEqual(file.read(), "valid, edited on the server")
         self.assertEqual((server.read("site.conf"), os.stat(server.path("site.conf")).st_uid), ("valid 1", 1000))
-        self.assertEqual(self.manager.exec("shop-db-1", "printenv", "MODE").out.strip(), "production")
+        self.assertEqual(self.manager.exec("shop-db-1", "sh", "-c", "echo $MODE").out.strip(), "production")
         self.assertEqual(runs(self.manager)["shop-db-1"], before["shop-db-1"])
         self.panal("stack", "rollback", "shop").check()
         self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid, edited on the server")
