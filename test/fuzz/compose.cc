@@ -1,5 +1,7 @@
 // Fuzzes Compose files. An accepted project must round-trip through its rendered form, and an error must have
 // a message. A line with "%%" separates the Compose file from an .env file.
+#include "compose/deploy/parts.h"
+#include "compose/deploy/release.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "compose/project.h"
@@ -32,6 +34,24 @@ static void load_as_stack(const std::string& text, const std::string& variables)
   MUST(stack || !stack.error().message.empty());
 }
 
+static void split_into_parts(const Project& project) {
+  const auto is_known = [](const std::string& name) { return name.size() % 2 == 0; };
+  const auto read_files = [](const std::string&) {
+    return std::optional(std::vector{SmallFile{"a", "YQ=="}});
+  };
+  const Digest digest = [](std::string_view text) { return std::string(text); };
+  const auto places = place_services(project, ProjectForm::kWithHome, {is_known, is_known, read_files});
+  if (!places) return;
+  const ProjectOrder order = order_parts(project, *places);
+  const SwarmPart swarm = make_swarm_part(project, *places, ProjectForm::kWithHome, digest);
+  MUST(swarm.project.section("services").entries.size() == order.swarm_services.size());
+  size_t count = order.swarm_services.size();
+  for (const HomeStep& step : order.home_steps)
+    for (const std::string& name : step.services)
+      count += describe_home_service(project, name, "", "", digest).name == name ? 1 : 0;
+  MUST(count == project.section("services").entries.size());
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string input(as_text(data, size));
   const size_t end = input.find("\n%%\n");
@@ -44,6 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   for (const YamlEntry& service : project->section("services").entries)
     MUST(service_hash_input(service.value).starts_with("{"));
+  split_into_parts(*project);
   const std::string rendered = to_yaml(printable_model(project->model, OutputFormat::kYaml));
   const auto reparsed = load_as_project(rendered, "");
   MUST(reparsed);

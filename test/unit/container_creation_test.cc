@@ -19,7 +19,7 @@ struct CreatorFixture : test::SimulatedHost {
     ContainerConfig config;
     config.image = engine_sim::kImageId;
     config.cmd = std::vector<std::string>{"app", "--flag"};
-    return run(creator.create(name, config, host_config, {}, ContainerOrigin::kUser, std::nullopt));
+    return run(creator.create(name, config, host_config, {}, ContainerOrigin::kUser, std::nullopt, {}));
   }
 };
 
