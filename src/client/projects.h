@@ -16,6 +16,8 @@ struct ProjectInfo {
   bool is_swarm_project = false;
   std::string last_deployment;
   bool is_settled = false;  // Its last deployment has succeeded, and no other one waits.
+
+  bool has_swarm_services() const { return service_count > (home ? home->services.size() : 0); }
 };
 
 struct HomeReleaseInfo {

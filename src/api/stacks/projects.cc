@@ -24,12 +24,14 @@ static JsonObject project_json(const Store& store, const StackHistory& history) 
   return out;
 }
 
+// `compose up` asks for the list, and must work on any node and without a leader.
 static Task<Result<>> handle_list_projects(ApiDeps& deps, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
+  const ManagerPtr manager = deps.swarm.manager();
+  if (!manager) co_return co_await call.reply_json(200, JsonArray());
   const access::Rights rights = rights_of(deps, call.user);
   JsonArray projects;
   for (const auto& [name, history] : manager->store().stacks)
-    if (history.home && history.has_services() && (rights.sees_all_stacks() || rights.owns(name)))
+    if (history.home && history.has_services() && rights.sees(name))
       projects.push_back(project_json(manager->store(), history));
   co_return co_await call.reply_json(200, projects);
 }

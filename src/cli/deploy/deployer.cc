@@ -14,6 +14,7 @@
 #include "cli/stack/revisions.h"
 #include "cli/stack/wait.h"
 #include "cli/swarm/private_swarm.h"
+#include "client/ingress.h"
 #include "client/networks.h"
 #include "client/projects.h"
 #include "client/swarm.h"
@@ -51,7 +52,8 @@ class ProjectDeployer {
       return fail(Code::kConflict, name_ + " is a stack, whose services all run in the swarm: add --swarm");
     TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
     if (project_.is_dry_run) return preview();
-    if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() && !has_swarm_services()) {
+    if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
+        !info_.has_swarm_services()) {
       options_.report("The project is up to date.");
       return 0;
     }
@@ -59,8 +61,6 @@ class ProjectDeployer {
   }
 
  private:
-  bool has_swarm_services() const { return info_.home && info_.service_count > info_.home->services.size(); }
-
   Result<> confirm(const std::string& statement) const {
     return project_.accepts_all ? Result<>{} : ask_to_continue({statement});
   }
@@ -153,8 +153,12 @@ class ProjectDeployer {
     return request;
   }
 
-  Result<> read_current_release() {
+  Result<> read_swarm_state() {
     home::PrepareRequest& request = session_->request();
+    if (local_.is_manager) {
+      TRY(const IngressSettings ingress, client::IngressSettingsApi(ctx_.client).get());
+      request.serves_traefik_labels = ingress.traefik_labels;
+    }
     if (!info_.home) return {};
     TRY(client::HomeReleaseInfo current, api_.read_release());
     request.current = std::move(current.release);
@@ -164,7 +168,7 @@ class ProjectDeployer {
   }
 
   Result<> prepare() {
-    TRYV(read_current_release());
+    TRYV(read_swarm_state());
     TRY(preparation_, session_->prepare());
     TRY(content_, decode_json<compose::ReleaseContent>(preparation_.release.content));
     for (const std::string& name : preparation_.missing_networks)
@@ -184,6 +188,8 @@ class ProjectDeployer {
     if (!prepared && string_at(ctx_.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "deploy")
       return fail(Code::kForbidden,
                   "containers on a node need an admin: add --swarm to deploy only swarm services");
+    if (!prepared && prepared.error().is(client::kUnknownRoute))
+      return fail(Code::kUnsupported, node_name_ + " needs Panal 0.19.0 or later to be a project's home");
     TRYV(std::move(prepared));
 
     for (const std::string& warning : preparation_.warnings)
@@ -191,6 +197,8 @@ class ProjectDeployer {
     if (!options_.shows_progress && !project_.is_dry_run) return {};
     cli::print_escaped_line(fmt::format("Project {} in {}:{}", name_, node_name_, content_.directory));
     print_places(preparation_.places, node_name_);
+    if (preparation_.present && info_.service_count == 0)
+      cli::print_escaped_line("adopt the existing containers as the first revision");
     print_home_changes(name_, preparation_);
     return {};
   }

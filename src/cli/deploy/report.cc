@@ -42,7 +42,8 @@ void print_home_changes(const std::string& project, const home::Preparation& pre
   if (files.size() > kMaxListedFileChanges)
     cli::print_escaped_line(fmt::format("and {} more files", files.size() - kMaxListedFileChanges));
   for (const home::ContainerChange& change : preparation.changes) {
-    cli::print_escaped_line(fmt::format("{} container {}_{}", change.action, project, change.service));
+    cli::print_escaped_line(
+        fmt::format("{} container {}_{}", name_of(change.action), project, change.service));
     if (!change.image.empty()) cli::print_escaped_line("  image: " + change.image);
     for (const compose::FieldChange& field : change.fields)
       cli::print_escaped_line("  " + field.field + ": " + compose::describe_field(field));

@@ -37,6 +37,14 @@ static JsonArray capture_mounts(const Json& inspected, const std::map<std::strin
   return mounts;
 }
 
+// A container whose namespace or volumes another one shares may get another ID.
+static std::string make_id_placeholder(const std::string& name) { return "{ID of " + name + "}"; }
+
+static void replace_all(std::string& text, const std::string& from, const std::string& to) {
+  for (size_t at = text.find(from); at != text.npos; at = text.find(from, at + to.size()))
+    text.replace(at, from.size(), to);
+}
+
 static Result<std::string> capture_request(const compose::Context& ctx, const Json& inspected,
                                            const compose::ContainersByService& all) {
   const std::string id = string_at(inspected, {"Id"}), short_id = id.substr(0, compose::kReplacedIdLength);
@@ -52,12 +60,10 @@ static Result<std::string> capture_request(const compose::Context& ctx, const Js
   body["NetworkingConfig"] = JsonObject{{"EndpointsConfig", std::move(endpoints)}};
   body[compose::kImageIdKey] = string_at(inspected, {"Image"});
 
-  // A container whose namespace or volumes it shares may get another ID.
   std::string text = dump(host);
   for (const auto& [service, containers] : all)
     for (const ProjectContainer& other : containers)
-      for (size_t at = text.find(other.id); at != text.npos; at = text.find(other.id))
-        text.replace(at, other.id.size(), other.name);
+      replace_all(text, other.id, make_id_placeholder(other.name));
   TRY(body["HostConfig"], parse_json(text));
   return dump(body);
 }
@@ -134,6 +140,20 @@ static bool is_same_container(const ProjectContainer& found, const CapturedConta
          std::ranges::all_of(object_at(body, {"NetworkingConfig", "EndpointsConfig"}), has_network);
 }
 
+// A container that refers to another one can be created only after it.
+static Result<> create_container(const compose::Context& ctx, const compose::ReleaseContent& content,
+                                 const CapturedContainer& captured) {
+  std::string request = captured.request;
+  for (const CapturedContainer& other : *content.containers) {
+    if (!request.contains(make_id_placeholder(other.name))) continue;
+    TRY(const client::ContainerDetails found, ctx.client.containers().inspect(other.name));
+    replace_all(request, make_id_placeholder(other.name), found.id);
+  }
+  TRY(const Json body, parse_json(request));
+  TRYV(ctx.client.containers().create(body.get_object(), captured.name));
+  return {};
+}
+
 Result<> restore_containers(const compose::Context& ctx, const compose::Project& project,
                             const compose::ReleaseContent& content,
                             const std::vector<std::string>& services) {
@@ -143,15 +163,15 @@ Result<> restore_containers(const compose::Context& ctx, const compose::Project&
     return container.is_one_off || std::ranges::count(services, container.service) == 0;
   });
 
-  std::vector<std::pair<const CapturedContainer*, Json>> missing;
+  std::vector<const CapturedContainer*> missing;
   std::map<std::string, std::string> renamed;  // by ID
   for (const CapturedContainer& captured : *content.containers) {
     if (std::ranges::count(services, captured.service) == 0) continue;
-    TRY(Json body, parse_json(captured.request));
+    TRY(const Json body, parse_json(captured.request));
     const auto kept = std::ranges::find_if(
         others, [&](const ProjectContainer& found) { return is_same_container(found, captured, body); });
     if (kept == others.end()) {
-      missing.emplace_back(&captured, std::move(body));
+      missing.push_back(&captured);
       continue;
     }
     if (kept->name != captured.name) renamed[kept->id] = captured.name;
@@ -162,11 +182,10 @@ Result<> restore_containers(const compose::Context& ctx, const compose::Project&
   TRYV(compose::remove_containers(ctx, others));
   for (const auto& [id, name] : renamed) TRYV(ctx.client.containers().rename(id, name));
 
-  // A container that refers to another one can be created only after it.
   while (!missing.empty()) {
-    Result<client::WriteResult> failure;
-    const size_t created = std::erase_if(missing, [&](const auto& entry) {
-      const auto result = ctx.client.containers().create(entry.second.get_object(), entry.first->name);
+    Result<> failure;
+    const size_t created = std::erase_if(missing, [&](const CapturedContainer* captured) {
+      const Result<> result = create_container(ctx, content, *captured);
       if (!result) failure = result;
       return result.has_value();
     });

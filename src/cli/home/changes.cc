@@ -45,7 +45,7 @@ class ContainerComparison {
     TRY(planned_, preview_release(ctx_, project_, out_.release));
     for (const HomeService& service : out_.release.services) describe_change(service);
     for (const auto& [name, containers] : managed_)
-      if (!out_.release.find(name)) out_.changes.push_back({"remove", name});
+      if (!out_.release.find(name)) out_.changes.push_back({ContainerAction::kRemove, name});
     TRYV(find_present());
     out_.is_unchanged =
         current_ && !out_.present && out_.changes.empty() && out_.file_changes.empty() &&
@@ -90,18 +90,18 @@ class ContainerComparison {
     const compose::ContainerChanges& changes = planned_.at(service.name);
     ContainerChange change{.service = service.name};
     if (!changes.recreate.empty()) {
-      change.action = "recreate";
+      change.action = ContainerAction::kRecreate;
       change.fields = describe_fields(service, changes.recreate.front());
     } else if (changes.keep.empty() && !changes.create.empty()) {
-      change = {"create", service.name, service.image};
+      change = {ContainerAction::kCreate, service.name, service.image};
     } else if (!keeps_all(changes)) {
-      change.action = "scale";
+      change.action = ContainerAction::kScale;
     } else if (!std::ranges::all_of(changes.keep, &compose::ProjectContainer::is_active)) {
-      change.action = "start";
+      change.action = ContainerAction::kStart;
     } else if (!changes.keep.empty() && has_changed_files(service.name)) {
-      change.action = "restart";
+      change.action = ContainerAction::kRestart;
     } else if (!changes.keep.empty() && lacks_overlay(changes.keep.front())) {
-      change.action = "connect";
+      change.action = ContainerAction::kConnect;
     } else {
       return;
     }

@@ -14,6 +14,13 @@ static Json inspect_local_image(const compose::Context& ctx, const std::string& 
   return ctx.client.images().inspect_raw(reference).value_or(nullptr);
 }
 
+static bool is_local_only(const compose::Context& ctx, const std::string& image_id) {
+  const auto client = ctx.client.with_api_version("1.53", "the origin of an image");
+  const auto image =
+      client && !image_id.empty() ? client->images().inspect_raw(image_id) : Result<Json>(nullptr);
+  return image && !image->is_null() && array_at(*image, {"Identity", "Pull"}).empty();
+}
+
 // A container is more recent than a release, because an updater may have replaced it.
 static std::string find_earlier_image(const Candidate& candidate, const std::string& service) {
   const std::string reference = compose::service_image(candidate.project, service);
@@ -80,14 +87,17 @@ ImageIds find_kept_images(const compose::Context& ctx, const Candidate& candidat
     const Json tagged = inspect_local_image(ctx, reference);
     const std::string tagged_id = string_at(tagged, {"Id"}), earlier_id = find_earlier_image(candidate, name);
     const Json earlier = earlier_id == tagged_id ? tagged : inspect_local_image(ctx, earlier_id);
-    const bool is_local_only = !tagged_id.empty() && array_at(tagged, {"RepoDigests"}).empty();
 
     if (!earlier_id.empty() && !earlier.is_null() && may_keep_image(candidate, service, earlier)) {
       kept[name] = earlier_id;
       if (!tagged_id.empty() && tagged_id != earlier_id)
         warnings.push_back("service " + name + " keeps its image, although " + reference +
                            " now names another one: --pull would update it");
-    } else if (candidate.request.is_dry_run || (is_local_only && !is_built(candidate, service))) {
+    } else if (candidate.request.pulls && !service.find("build") && is_local_only(ctx, tagged_id)) {
+      kept[name] = tagged_id;
+      warnings.push_back(reference + " has come from no registry, so service " + name +
+                         " gets the node's image");
+    } else if (candidate.request.is_dry_run) {
       kept[name] = tagged_id;
     }
   }

@@ -3,6 +3,7 @@
 #pragma once
 #include "compose/deploy/placement.h"
 #include "compose/deploy/release.h"
+#include "model/enum_names.h"
 #include "model/home_json.h"
 
 namespace panal::home {
@@ -36,7 +37,8 @@ struct PrepareRequest {
   bool accepts_all = false;
   std::vector<std::string> accepted = {};  // questions
 
-  // These three come from the swarm.
+  // These four come from the swarm.
+  bool serves_traefik_labels = false;
   HomeRelease current = {};
   std::vector<std::string> current_containers = {};
   std::vector<std::string> kept_origins = {};
@@ -45,9 +47,21 @@ struct PrepareRequest {
   std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
 };
 
+enum class ContainerAction { kCreate, kRecreate, kScale, kStart, kRestart, kConnect, kRemove, kOther };
+inline constexpr std::array<std::string_view, 8> kContainerActionNames = {
+    "create", "recreate", "scale", "start", "restart", "connect", "remove", "change"};
+inline std::string_view name_of(ContainerAction action) {
+  return kContainerActionNames[static_cast<size_t>(action)];
+}
+inline bool from_name(std::string_view name, ContainerAction& action) {
+  if (!find_enum(kContainerActionNames, name, action)) action = ContainerAction::kOther;
+  return true;
+}
+
 struct ContainerChange {
-  std::string action = {}, service = {};  // The action is a verb for the user, such as "recreate".
-  std::string image = {};                 // of a new service
+  ContainerAction action = ContainerAction::kOther;
+  std::string service = {};
+  std::string image = {};  // of a new service
   std::vector<compose::FieldChange> fields = {};
 };
 
@@ -94,6 +108,7 @@ void fields(A& a, PrepareRequest& request) {
   a("Move", request.is_move);
   a("AcceptAll", request.accepts_all);
   a("Accepted", request.accepted);
+  a("TraefikLabels", request.serves_traefik_labels);
   a("Current", request.current);
   a("CurrentContainers", request.current_containers);
   a("KeptOrigins", request.kept_origins);

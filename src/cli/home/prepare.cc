@@ -56,10 +56,7 @@ class Preparer {
     const Candidate candidate{request_, survey_, project_, content_, out_.places, sent_ ? &*sent_ : nullptr};
     TRYV(check_candidate(ctx_, candidate));
     TRYV(check_home_services());
-    out_.questions = find_questions(ctx_, candidate);
-    std::erase_if(out_.questions, [this](const std::string& question) {
-      return request_.accepts_all || std::ranges::count(request_.accepted, question) > 0;
-    });
+    for (std::string& question : find_questions(ctx_, candidate)) ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
 
     ImageIds images = find_kept_images(ctx_, candidate, out_.warnings);
@@ -71,12 +68,20 @@ class Preparer {
     make_release(images);
     describe_file_changes();
     TRYV(compare_containers(ctx_, candidate, out_));
+    if (std::string question = find_adoption_question(candidate, out_.changes); !question.empty())
+      ask(std::move(question));
+    if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
     if (!request_.is_dry_run && !out_.is_unchanged) TRYV(store());
     return std::move(out_);
   }
 
  private:
   bool is_own_directory() const { return is_within(survey_.directory, projects_dir_); }
+
+  void ask(std::string question) {
+    if (!request_.accepts_all && std::ranges::count(request_.accepted, question) == 0)
+      out_.questions.push_back(std::move(question));
+  }
 
   std::string resolve(const std::string& relative) const {
     return clean_absolute_path(relative.starts_with('/') ? relative : survey_.directory + "/" + relative);
@@ -153,6 +158,7 @@ class Preparer {
     machine.read_small_files = [this](const std::string& path) {
       return read_small_files(content_.root, path, replaced_files());
     };
+    machine.serves_traefik_labels = request_.serves_traefik_labels;
     TRY(out_.places, compose::place_services(project_, compose::ProjectForm::kWithHome, machine));
     for (const auto& [name, place] : out_.places.services) {
       if (!place.is_in_swarm) continue;

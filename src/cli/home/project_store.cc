@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <ctime>
 #include <set>
 
@@ -69,6 +70,13 @@ bool ProjectStore::is_claimed_by_another(const std::string& directory) const {
     if (parent_ + "/" + name != path_ && claim && claim->directory == directory) return true;
   }
   return false;
+}
+
+bool ProjectStore::is_sent_version(const std::string& path, const std::string& version) const {
+  return std::ranges::any_of(list_dir_or_empty(parent_), [&](const std::string& name) {
+    const auto ledger = read_state_file<FileLedger>(parent_ + "/" + name + "/files.json");
+    return ledger && ledger->files.contains(path) && ledger->files.at(path).version == version;
+  });
 }
 
 Result<std::string> ProjectStore::add_content(const std::string& content) const {

@@ -34,6 +34,8 @@ class ProjectStore {
   Result<DirectoryClaim> read_claim() const;
   Result<> write_claim(const DirectoryClaim& claim) const;
   bool is_claimed_by_another(const std::string& directory) const;
+  // Whether the last deployment of any project has sent the file in that version. Projects can share a file.
+  bool is_sent_version(const std::string& path, const std::string& version) const;
 
   // Returns its digest.
   Result<std::string> add_content(const std::string& content) const;

@@ -205,4 +205,13 @@ std::vector<std::string> find_questions(const compose::Context& ctx, const Candi
   return QuestionFinder(ctx, candidate).find();
 }
 
+// The shell that has started the containers may have had those variables.
+std::string find_adoption_question(const Candidate& candidate, const std::vector<ContainerChange>& changes) {
+  const std::vector<std::string>& unset = candidate.content.unset_variables;
+  const auto recreated = std::ranges::find(changes, ContainerAction::kRecreate, &ContainerChange::action);
+  if (candidate.survey.previous || unset.empty() || recreated == changes.end()) return {};
+  return fmt::format("The container of {} is replaced, and these variables are not set: {}.",
+                     recreated->service, join(unset, ", "));
+}
+
 }  // namespace panal::home

@@ -61,12 +61,14 @@ Result<std::string> SentFiles::read(const std::string& requested) {
   for (size_t links = 0; links < kMaxFollowedLinks; ++links) {
     const auto sent = versions_.find(path);
     const auto record = ledger_.files.find(path);
+    const std::string found = read_disk_file(path).version;
     compose::WantedFile wanted;
     if (sent != versions_.end()) {
-      const bool is_seed = !upload_.is_git && !is_compose_file_name(path);
-      wanted = target_.manifest[path] = {sent->second, !is_seed, is_seed};
+      // A repository often has an env file with placeholders, and the node has the real passwords in it.
+      const bool is_edited = !found.empty() && found != sent->second && !store_.is_sent_version(path, found);
+      const bool is_env = !is_compose_file_name(path), is_seed = is_env && (!upload_.is_git || is_edited);
+      wanted = target_.manifest[path] = {sent->second, !is_seed, is_env, is_seed};
     }
-    const std::string found = read_disk_file(path).version;
     const std::string version =
         compose::plan_file(wanted, record == ledger_.files.end() ? compose::FileRecord() : record->second,
                            found, compose::FileDirection::kForward, is_within(path, target_.directory))
@@ -124,7 +126,8 @@ void SentFiles::add_mounted(const std::string& source, std::vector<std::string>&
   }
   for (const std::string& path : paths)
     if (!is_placeholder(path) || !exists(parent_dir(path)))
-      target_.manifest.try_emplace(path, versions_.at(path), false, !upload_.is_git || is_placeholder(path));
+      target_.manifest.insert(
+          {path, {.version = versions_.at(path), .is_seed = !upload_.is_git || is_placeholder(path)}});
 }
 
 Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
@@ -149,8 +152,9 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
       target_.manifest.try_emplace(path, versions_.at(path));
   for (const auto& [path, file] : target_.manifest)
     if (file.is_seed && !read_disk_file(path).version.empty() && read_disk_file(path).version != file.version)
-      warnings.push_back(
-          path + " differs from your copy, and stays as it is: only files that Git tracks are updated");
+      warnings.push_back(path + " differs from your copy, and stays as it is: " +
+                         (upload_.is_git ? "edit it on the node, or remove it there to use yours"
+                                         : "only files that Git tracks are updated"));
   std::erase_if(target_.manifest, [](const auto& entry) {
     return entry.second.is_seed && !read_disk_file(entry.first).version.empty();
   });

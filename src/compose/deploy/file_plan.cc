@@ -7,10 +7,13 @@ static std::string choose_version(const WantedFile& wanted, const FileRecord& re
                                   const std::string& on_disk, FileDirection direction, bool may_delete) {
   const bool is_forward = direction == FileDirection::kForward;
   if (wanted.is_seed) return is_forward && on_disk.empty() ? wanted.version : on_disk;
+  if (wanted.is_env && !is_forward && !on_disk.empty() && on_disk != record.version) return on_disk;
   if (wanted.version == record.version)
     return is_forward && !wanted.version.empty() && (wanted.is_input || on_disk.empty()) ? wanted.version
                                                                                          : on_disk;
-  if (!is_forward && record.variants.contains(wanted.version)) return record.variants.at(wanted.version);
+  if (const auto variant = record.variants.find(wanted.version);
+      !is_forward && variant != record.variants.end())
+    return variant->second != kOpaqueVersion ? variant->second : on_disk.empty() ? wanted.version : on_disk;
   if (!wanted.version.empty()) return wanted.version;
   return may_delete && record.is_written && on_disk == record.version ? "" : on_disk;
 }
@@ -25,11 +28,9 @@ FileOutcome plan_file(const WantedFile& wanted, FileRecord record, const std::st
   // Another project, or an attempt that was interrupted, may have written the file already.
   outcome.restarts = is_changed || (is_new_version && !record.version.empty() && !wanted.version.empty());
 
-  if (is_changed && is_foreign)
-    record.variants[record.version] = on_disk;
-  else if (is_new_version && is_foreign && record.version.empty())
-    record.variants[""] = on_disk;
-  else if (is_changed && is_new_version)
+  if (is_foreign && (is_changed || is_new_version))
+    record.variants[record.version] = is_changed || on_disk == wanted.version ? on_disk : kOpaqueVersion;
+  else if (is_new_version)
     record.variants.erase(record.version);
   record.is_written |= is_changed;
   record.version = wanted.version;

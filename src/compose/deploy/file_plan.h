@@ -20,6 +20,7 @@ inline const std::string kOpaqueVersion = "?";
 struct WantedFile {
   std::string version = {};
   bool is_input = false;  // The loader reads it.
+  bool is_env = false;    // It is an input that going back leaves alone if the home has changed it.
   bool is_seed = false;   // It is written only if it is absent, and then belongs to the home.
 };
 using FileManifest = std::map<std::string, WantedFile>;  // by absolute path
@@ -28,7 +29,8 @@ using FileManifest = std::map<std::string, WantedFile>;  // by absolute path
 struct FileRecord {
   std::string version = {};  // that of the last manifest
   bool is_written = false;   // Otherwise, the file was already there.
-  // What the disk had while an earlier version was wanted, if that differed. Going back restores it.
+  // What the disk had while an earlier version was wanted, if that differed. Going back restores it,
+  // and leaves the file alone if it is opaque.
   std::map<std::string, std::string> variants = {};
 };
 
@@ -48,6 +50,7 @@ template <class A>
 void fields(A& a, WantedFile& file) {
   a("Version", file.version);
   a.opt("Input", file.is_input);
+  a.opt("Env", file.is_env);
   a.opt("Seed", file.is_seed);
 }
 template <class A>

@@ -51,7 +51,9 @@ class ServicePlacer {
       ServicePlace& place = out_.services[service.key];
       place.ties = find_ties(service);
       place.reason = find_swarm_reason(service.value);
-      const bool has_replicas = find_path(service.value, {"deploy", "replicas"});
+      // The loader copies `scale`, which counts the containers of one machine, to `deploy.replicas`.
+      const bool has_replicas =
+          find_path(service.value, {"deploy", "replicas"}) && !service.value.find("scale");
       place.is_in_swarm = !place.reason.empty() || (has_replicas && place.ties.empty());
       if (place.reason.empty() && has_replicas)
         place.reason = place.is_in_swarm ? "it has deploy.replicas" : "it uses " + join(place.ties, ", ");
@@ -125,6 +127,12 @@ class ServicePlacer {
       if (mount.text_of("type") == "bind" && !read_small_files(mount))
         ties.push_back("the bind mount of " + mount.text_of("source"));
     }
+    const auto is_for_traefik = [](const YamlEntry& label) {
+      return label.key.starts_with("traefik.http.") || label.key.starts_with("traefik.tcp.");
+    };
+    if (!machine_.serves_traefik_labels &&
+        std::ranges::any_of(field_or_empty(service, "labels").entries, is_for_traefik))
+      ties.emplace_back("labels for a Traefik on its node");
     if (has_device_fields(service)) ties.emplace_back("devices or privileges");
     if (service.text_of("network_mode") == "host") ties.emplace_back("the host's network");
     for (const YamlNode& port : field_or_empty(service, "ports").items)

@@ -28,6 +28,7 @@ struct MachineFacts {
   std::function<bool(const std::string& name)> is_local_network, is_cluster_volume;
   // Returns nullopt unless the path is a small file of the project, or a directory with a few of them.
   std::function<std::optional<std::vector<SmallFile>>(const std::string& path)> read_small_files;
+  bool serves_traefik_labels = false;  // Otherwise, only a proxy on the container's node reads them.
 };
 
 struct ServicePlace {

@@ -261,7 +261,7 @@ class ServiceRequestBuilder {
   Result<> set_update_config(const std::string& field, const std::string& key,
                              std::optional<UpdateConfig>& out) {
     const YamlNode* config = deploy_.find(field);
-    if (!config) return {};
+    if (!config || is_implicit_job()) return {};  // A job has no updates.
     out =
         UpdateConfig{.delay = nanoseconds_field(*config, "delay"),
                      .monitor = nanoseconds_field(*config, "monitor"),

@@ -124,6 +124,15 @@ class AtHomeTest(ProjectCase):
         self.panal("stack", "rollback", "shop").check()
         self.assertEqual(version(), "1")
 
+    def test_an_undo_to_adopted_containers_joins_their_namespaces_by_id(self):
+        shop = self.copy()
+        shop.describe(vpn=service(), app=service(network_mode="service:vpn"))
+        shop.panal("compose", "up", "-d").check()
+        shop.describe(vpn=service(entrypoint="/absent"), app=service(network_mode="service:vpn"))
+        self.assertFails(shop.deploy(), "shop_vpn", code=2)
+        found = containers(self.manager)
+        self.assertEqual(found["shop-app-1"]["HostConfig"]["NetworkMode"], "container:" + found["shop-vpn-1"]["Id"])
+
     def test_likely_mistakes_need_an_answer(self):
         shop = self.copy()
         shop.describe(db=service(volumes=["${DATA:-./data}:/data"]), debug=service(profiles=["debug"]))

@@ -2,7 +2,7 @@
 
 from lab import until
 from load import Load
-from projects.fixture import ProjectCase, containers, runs, service
+from projects.fixture import Copy, ProjectCase, containers, runs, service
 
 DATA = {"volumes": {"data": {}}}
 AFTER_DB = {"db": {"condition": "service_healthy"}}
@@ -47,6 +47,13 @@ class BothKindsTest(ProjectCase):
         self.assertEqual(self.docker("service", "ls", "-q").check().out, "")
         self.cluster.get_when_up(1, 8080)
 
+    def test_a_migration_in_the_swarm_precedes_a_container_at_home(self):
+        shop = self.copy()
+        shop.describe(migrate=service("true", deploy={"replicas": 1}), app=service(depends_on={"migrate": {"condition": "service_completed_successfully"}}))
+        shop.deploy().check()
+        self.assertIn("ReplicatedJob", self.inspect("shop_migrate")["Spec"]["Mode"])
+        self.assertEqual(set(runs(self.manager)), {"shop-app-1"})
+
     def test_both_kinds_reach_each_other_and_a_service_gets_its_files(self):
         shop = self.copy(3)
         shop.write("app.conf", "first")
@@ -77,3 +84,15 @@ class BothKindsTest(ProjectCase):
         shop.describe(web=service("sleep 5000"))
         shop.deploy().check()
         self.assertEqual((containers(self.manager), len(self.cluster.tasks("shop_web"))), ({}, 1))
+
+    def test_a_worker_builds_a_swarm_service_and_refuses_a_second_copy_of_it(self):
+        worker, laptop = self.cluster.host(2), self.copy(3)
+        worker.load("alpine")
+        self.addCleanup(worker.remove_images)
+        self.addCleanup(self.remove_projects)
+        for version in "12":
+            laptop.write("app/Dockerfile", f"FROM alpine\nRUN echo {version} > /version\n")
+            laptop.describe(db=service(), app={**service(deploy={"replicas": 3}), "image": "shop-app", "build": "app"})
+            laptop.deploy("--node", "node2").check()
+            self.assertEqual(self.cluster.exec("shop_app", "cat", "/version", number=3).out.strip(), version)
+        self.assertFails(Copy(worker, worker.data_root + "/projects/shop").panal("compose", "up", "-d"), "run in the swarm")

@@ -80,6 +80,25 @@ class FromElsewhereTest(ProjectCase):
         laptop.write("../shared/logo", "new")
         self.assertFails(laptop.deploy(), "leads out of /home/user/checkout")
 
+    def test_a_tracked_env_file_is_updated_until_someone_edits_it_at_home(self):
+        laptop = self.copy(3)
+        at_home = Copy(self.manager, self.manager.data_root + "/projects/shop")
+
+        def deploy_with(text):
+            laptop.write(".env", text)
+            laptop.commit()
+            warnings = laptop.deploy().check().err
+            return self.manager.exec("shop-web-1", "sh", "-c", "echo $TOKEN").out.strip(), "stays as it is" in warnings
+
+        laptop.describe(web=service(environment={"TOKEN": "${TOKEN}"}))
+        self.assertEqual([deploy_with("TOKEN=one"), deploy_with("TOKEN=two")], [("one", False), ("two", False)])
+        at_home.write(".env", "TOKEN=real")
+        self.assertEqual(deploy_with("TOKEN=three"), ("real", True))
+        self.panal("stack", "rollback", "shop", "1").check()
+        self.assertEqual(at_home.read(".env"), "TOKEN=real")
+        os.remove(at_home.path(".env"))
+        self.assertEqual(deploy_with("TOKEN=four"), ("four", False))
+
     def test_without_git_it_builds_and_writes_mounts_only_where_they_are_absent(self):
         laptop = self.copy(3)
         built = {**service(volumes=["./data:/data"], environment={"KEY": "${KEY}"}), "build": "app"}

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "cli/compose/operations/startup.h"
-#include "client/networks.h"
 #include "client/projects.h"
 #include "compose/dependencies.h"
 #include "compose/deploy/parts.h"
@@ -31,25 +30,28 @@ static void warn_about_ignored_fields(const YamlNode& service, const std::string
          ".healthcheck.start_interval has no effect without start_period, unless the image sets one");
 }
 
-// Only a deployment knows which services run in the swarm, and connects the containers to those. A manager
-// has such a project's overlay networks, and a worker has those that its containers have joined.
-static Result<> check_has_no_swarm_services(const Context& ctx, const Project& project) {
-  const std::string stack_label = kStackLabel + "=" + project.name;
-  const auto networks = ctx.client.networks().list(client::Filters().add("label", stack_label));
-  const auto is_beside_own = [](const client::NetworkSummary& network) {
-    return network.name.ends_with(kOverlaySuffix);
+// Only a deployment knows which services run in the swarm, and connects the containers to those. A worker has
+// no list of projects, but has the overlay networks that its containers have joined.
+static Result<> check_has_no_swarm_services(const Context& ctx, const Project& project,
+                                            const std::vector<ProjectContainer>& containers) {
+  const auto projects = client::list_projects(ctx.client).value_or(std::vector<client::ProjectInfo>());
+  const auto listed = std::ranges::find(projects, project.name, &client::ProjectInfo::name);
+  const auto has_joined_overlay = [&project](const ProjectContainer& container) {
+    return std::ranges::any_of(project.section("networks").entries, [&container](const YamlEntry& network) {
+      return std::ranges::count(container.networks, network.value.text_of("name") + kOverlaySuffix) > 0;
+    });
   };
-  if (!networks || std::ranges::none_of(*networks, is_beside_own)) return {};
-  if (const auto info = client::ProjectApi(ctx.client, project.name).inspect();
-      info && (!info->home || info->service_count == info->home->services.size()))
+  if (listed == projects.end() ? std::ranges::none_of(containers, has_joined_overlay)
+                               : !listed->has_swarm_services())
     return {};
   return fail(Code::kConflict,
               "some services of " + project.name + " run in the swarm: use \"panal deploy\"");
 }
 
 Result<> Converger::create_resources() {
-  if (!options_.is_deployment && !options_.is_one_off) TRYV(check_has_no_swarm_services(ctx_, project_));
   TRYV(refresh_selection());
+  if (!options_.is_deployment && !options_.is_one_off)
+    TRYV(check_has_no_swarm_services(ctx_, project_, selection_.containers));
   for (const auto& [name, count] : options_.scale)
     if (!project_.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
   const std::vector<std::string> names = selection_.service_names();
