@@ -356,6 +356,13 @@ Result<std::string> prepare_secrets_dir(const DaemonOptions& options) {
   return dir;
 }
 
+void reload_options(NodeDevices& devices, RegistryServices& registry, ClusterVolumes& cluster_volumes,
+                    const DaemonOptions& options) {
+  devices.set_policy(device_policy(options));
+  registry.client.set_options(registry_options(options));
+  cluster_volumes.set_options(options);
+}
+
 // Constructs all components in the order of their dependencies, and runs the daemon. It returns only if that
 // construction fails.
 Result<> run(DaemonOptions options) {
@@ -468,11 +475,8 @@ Result<> run(DaemonOptions options) {
   ProjectServices projects(loop, options, api, server, facts.observer, program_dir);
 
   raise_file_limit();
-  const auto on_reload = [&](const DaemonOptions& new_options) {
-    devices.set_policy(device_policy(new_options));
-    registry.client.set_options(registry_options(new_options));
-    cluster_volumes.set_options(new_options);
-  };
+  const auto on_reload =
+      std::bind_front(reload_options, std::ref(devices), std::ref(registry), std::ref(cluster_volumes));
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
                  facts.observer, build_services.builder, swarm, api, server, recovery, projects,
                  program_dir + "/panal-unpack", on_reload});
