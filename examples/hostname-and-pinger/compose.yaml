@@ -1,5 +1,5 @@
 # On one machine:  panal compose up -d --build
-# On a swarm:      panal stack deploy --atomic --build -c compose.yaml hello
+# On a swarm:      panal deploy --swarm -p hello
 services:
   hostname:
     build: .
@@ -8,7 +8,7 @@ services:
       GREETING: ${GREETING-Saludos desde}
     # On one machine, each replica gets one of these ports. On a swarm, every port balances across all replicas.
     ports: ["3000-3002:3000"]
-    # Serves http://hostname.localhost and its HTTPS. One machine reads this label, and a swarm the one under deploy.
+    # Serves http://hostname.localhost and its HTTPS. Only `stack deploy` needs the copy of this label under deploy.
     labels: {panal.ingress: hostname.localhost tls=internal}
     healthcheck:
       test: ["CMD", "python", "-c", "import urllib.request; urllib.request.urlopen('http://localhost:3000')"]

@@ -1,4 +1,4 @@
-# To deploy behind Traefik on a swarm:  panal stack deploy -c compose.yaml -c traefik.yaml hello
+# To deploy behind Traefik on a swarm:  panal deploy --swarm -p hello -f compose.yaml -f traefik.yaml
 # With the label panal.api, Traefik gets a socket that can only read, and may run on any node.
 services:
   hostname:

@@ -1,5 +1,5 @@
 # On one machine:  panal compose up -d --build
-# On a swarm:      panal stack deploy --atomic --build -c compose.yaml image-pipeline
+# On a swarm:      panal deploy --swarm
 services:
   redis:
     image: redis:7-alpine

@@ -1,4 +1,4 @@
-# Deploy on a manager:  panal stack deploy --atomic --build -c compose.yaml monitoring
+# Deploy on a manager:  panal deploy --swarm
 services:
   prometheus:
     build: .

@@ -1,5 +1,5 @@
 # On one machine:  panal compose up -d --build
-# On a swarm:      panal stack deploy --atomic --build -c compose.yaml scraper
+# On a swarm:      panal deploy
 x-answers: &answers
   test: ["CMD", "python", "-c", "import socket; socket.create_connection(('127.0.0.1', 8000), 1)"]
   start_period: 30s

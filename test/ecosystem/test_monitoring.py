@@ -32,7 +32,7 @@ class MonitoringExampleTest(OwnClusterCase):
 
     def test_an_alert_fires_when_a_node_dies(self):
         manager = self.cluster.host(1)
-        run(manager, "monitoring", "panal", "stack", "deploy", "--atomic", "--build", "-c", "compose.yaml", "monitoring").check()
+        run(manager, "monitoring", "panal", "deploy", "--swarm").check()
         until(lambda: len((self.prometheus("query?query=panal_node_disk_free_bytes") or {}).get("result", ())) == 2, "Prometheus has scraped both nodes", 60)
         self.assertEqual(self.firing(), [])
 

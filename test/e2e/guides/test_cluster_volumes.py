@@ -30,7 +30,8 @@ class VolumeGuideTest(_Case, PageRunner):
 
     def test_the_guide_works_with_the_docker_cli(self):
         with open(GUIDE, encoding="utf-8") as guide:
-            text = guide.read().replace(" --wait ", " --detach=false ")
+            text = guide.read().replace("panal deploy --swarm -f shop.yaml -p shop\n", "panal stack deploy --detach=false -c shop.yaml shop\n")
+        self.assertNotIn("\npanal deploy", text)
         page = self.enterContext(tempfile.NamedTemporaryFile("w", encoding="utf-8"))
         page.write(re.sub(r"panal (stack|exec|node|service) ", rf"{lab.DOCKER} \1 ", text))
         page.flush()

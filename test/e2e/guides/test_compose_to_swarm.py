@@ -1,4 +1,4 @@
-"""Follows the README's first service, and the guide that moves a Compose project to a swarm."""
+"""Follows the README's first service, the guide that deploys a Compose project, and the same steps with `stack deploy`."""
 
 import contextlib
 import os
@@ -6,10 +6,13 @@ import unittest
 
 import lab
 from case import OwnClusterCase
-from guides.test_manual import PageRunner, Shell, commands_of
+from guides.test_manual import PageRunner, Shell, commands_of, normalized
 from lab import until
+from panal_cli import panal
 
 GUIDE = os.path.join(lab.REPO, "docs", "guides", "compose-to-swarm.md")
+REFERENCE = os.path.join(lab.REPO, "docs", "reference", "compose.md")
+AVAILABLE = "{services: {web: {deploy: {replicas: 2, update_config: {order: start-first}}}}, volumes: {data: {driver: panal}}}"
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Panal's own manual")
@@ -28,19 +31,42 @@ class FirstStackTest(OwnClusterCase, PageRunner):
 
     def test_the_readme_ends_with_a_response(self):
         block = self.blocks(os.path.join(lab.REPO, "README.md"))[-1]
-        self.assertTrue(block["script"].startswith("panal swarm init\n"), "the other blocks build and install Panal")
+        self.assertIn("panal deploy", block["script"], "the other blocks build and install Panal")
         self.assertIn("Welcome to nginx", self.run_blocks(block))
 
-    def test_the_database_keeps_its_data_in_the_swarm_and_after_a_drain(self):
-        project, deployment, *conversion = self.blocks(GUIDE)
-        self.run_blocks(project)
-        self.cluster.form_swarm()
-        route = "services: {web: {deploy: {labels: {panal.ingress: shop.localhost network=default}}}}"
-        preview = self.shell.run(f"echo '{route}' | panal stack deploy --dry-run -c shop.yaml -c - shop\n").out
-        self.assertIn("would reject 1 of these changes", preview)
-        self.assertIn("First run 'panal compose -p shop down'", preview)
-        self.assertEqual(self.run_blocks(deployment), deployment["output"], "the scheduler finds the project's volume")
-        self.run_blocks(*conversion)
+    def test_the_references_stack_ends_with_a_response(self) -> None:
+        self.assertIn("Welcome to nginx", self.run_blocks(*self.blocks(REFERENCE)))
+
+    def assert_data_survives_a_drain(self) -> None:
         self.docker("node", "update", "--availability", "drain", "node1").check()
         self.cluster.wait_tasks("shop_db", 1, where=lambda row: row["Node"] == "node2")
         until(lambda: self.docker("exec", "shop_db.1", "redis-cli", "get", "order").out.strip() == "apples", "the data has moved to node2")
+
+    def test_the_guide_adds_availability_and_keeps_the_data(self) -> None:
+        def database() -> str:
+            return self.docker("inspect", "--format", "{{.Id}} {{.State.StartedAt}}", "shop-db-1").check().line
+
+        project, deployment, replicas, conversion = self.blocks(GUIDE)
+        self.run_blocks(project)
+        started = database()
+        self.run_blocks(deployment)
+        token = panal(self.cluster.host(1), "swarm", "join-token", "-q", "worker").check().line
+        self.docker("swarm", "join", "--token", token, self.cluster.address(1) + ":2377", node=2).check()
+        self.assertLessEqual(set(normalized(replicas["output"])), set(normalized(self.run_blocks(replicas))))
+        self.assertIn("Welcome to nginx", self.cluster.get_when_up(2, 8080))
+        self.assertEqual(database(), started)
+        self.assertEqual(self.run_blocks(conversion), conversion["output"])
+        self.assert_data_survives_a_drain()
+
+    def test_a_stack_that_replaces_the_project_keeps_the_data(self) -> None:
+        self.run_blocks(self.blocks(GUIDE)[0])
+        self.cluster.form_swarm()
+        route = "services: {web: {deploy: {labels: {panal.ingress: shop.localhost network=default}}}}"
+        preview = self.shell.run(f"echo '{route}' | panal stack deploy --dry-run -c compose.yaml -c - shop\n").out
+        self.assertIn("would reject 1 of these changes", preview)
+        self.assertIn("First run 'panal compose -p shop down'", preview)
+        self.shell.run("panal compose down && panal stack deploy --atomic -c compose.yaml shop\n").check()
+        self.assertEqual(self.docker("exec", "shop_db.1", "redis-cli", "get", "order").out, "apples\n", "the scheduler finds the project's volume")
+        self.shell.run("panal volume adopt shop_data\n").check()
+        self.shell.run(f"echo '{AVAILABLE}' | panal stack deploy --atomic -c compose.yaml -c - shop\n").check()
+        self.assert_data_survives_a_drain()

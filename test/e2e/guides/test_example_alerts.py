@@ -28,7 +28,7 @@ class NoFalseAlertTest(AlertCase):
         for example, base in (("image-pipeline", "debian-slim"), ("monitoring", "debian-prometheus"), ("hostname-and-pinger", None), ("scraper", None)):
             if base:
                 manager.load(base)
-            run(manager, example, "panal", "stack", "deploy", "--atomic", "--build", "-c", "compose.yaml", example, timeout=400).check()
+            run(manager, example, "panal", "deploy", *([] if example == "scraper" else ["--swarm"]), timeout=400).check()
 
     def start_servers(self):
         self.cluster.host(2).load("alpine")

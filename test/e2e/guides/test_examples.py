@@ -84,7 +84,7 @@ class SwarmTest(SwarmCase):
 
     def test_hostname_is_updated_and_takes_a_bad_update_back(self):
         host = self.cluster.host(1)
-        run(host, "hostname-and-pinger", "panal", "stack", "deploy", "--atomic", "--build", "-c", "compose.yaml", "hello", MONITOR="300ms").check()
+        run(host, "hostname-and-pinger", "panal", "deploy", "--swarm", "-p", "hello", MONITOR="300ms").check()
         self.cluster.wait_tasks("hello_hostname", 3)
         self.assertTrue(self.greets("Saludos desde"))
         self.assertIn("Saludos desde", Client.of_node(self.cluster, 2).wait("hostname.localhost").text)
@@ -93,6 +93,13 @@ class SwarmTest(SwarmCase):
         bad = run(host, "hostname-and-pinger", "panal", "service", "update", "--env-add", "GREETING=", "hello_hostname")
         self.assertFails(bad, "service rolled back")
         self.assertTrue(self.greets("Hola desde"))
+
+    def test_the_scrapers_clients_reach_the_server_at_home(self) -> None:
+        host = self.cluster.host(1)
+        self.addCleanup(run, host, "scraper", "panal", "stack", "rm", "scraper")
+        run(host, "scraper", "panal", "deploy").check()
+        self.cluster.wait_tasks("scraper_client", 3)
+        until(lambda: scraped(lambda: self.cluster.get(1, 8000)) == 63, "every page of the site has been read")
 
     def test_the_scrapers_images_come_in_four_ways(self):
         host, worker = self.cluster.host(1), self.cluster.host(2)
