@@ -70,6 +70,21 @@ Result<> check_data_is_here(const compose::Context& ctx, const Candidate& candid
   return {};
 }
 
+// The cluster volume of that name would start empty.
+Result<> check_volumes_are_converted(const compose::Context& ctx, const Candidate& candidate) {
+  for (const YamlEntry& volume : candidate.project.section("volumes").entries) {
+    if (volume.value.text_of("driver") != "panal") continue;
+    const std::string name = volume.value.text_of("name");
+    if (const auto found = ctx.client.volumes().inspect(name); found && found->driver != "panal")
+      return fail(
+          Code::kConflict,
+          fmt::format("the project's node has a volume named {0} that is not a cluster volume: remove "
+                      "its containers there, and keep its data with: panal volume adopt --node NODE {0}",
+                      name));
+  }
+  return {};
+}
+
 class QuestionFinder {
  public:
   QuestionFinder(const compose::Context& ctx, const Candidate& candidate)
@@ -180,6 +195,7 @@ class QuestionFinder {
 
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_variables(candidate));
+  TRYV(check_volumes_are_converted(ctx, candidate));
   return check_data_is_here(ctx, candidate);
 }
 

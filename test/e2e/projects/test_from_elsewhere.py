@@ -48,6 +48,10 @@ class FromElsewhereTest(ProjectCase):
 
         self.worker.exec("shop-db-1", "touch", "/data/orders")
         self.assertFails(laptop.deploy("--node", "node1", "--yes"), "the project has data at its home")
+        self.worker.docker("volume", "create", "shop_orders").check()
+        self.addCleanup(self.worker.docker, "volume", "rm", "shop_orders")
+        laptop.describe({"volumes": {"orders": {"driver": "panal"}}}, db=service(volumes=["orders:/orders"]))
+        self.assertFails(laptop.deploy("--yes"), "panal volume adopt")
         repository.write("shop/compose.yaml", compose_file(db=service(volumes=["../../../escape:/data"])))
         self.assertFails(laptop.deploy("--yes"), "outside the repository")
         self.panal("stack", "rm", "shop").check()
