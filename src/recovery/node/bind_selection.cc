@@ -62,11 +62,25 @@ class BindSelector {
   }
 
   BindSelection finish() {
+    include_sent_files();
     for (auto& [name, inclusion] : selection_.included) inclusion.is_writable = writable_.contains(name);
     return std::move(selection_);
   }
 
  private:
+  // No person keeps these files on this machine, and the containers cannot start without them. They must not
+  // bring along any data that the settings leave out.
+  void include_sent_files() {
+    for (const std::string& path : read_only_project_paths_) {
+      const auto overlaps = [&path](const std::string& other) {
+        return is_within(path, other) || is_within(other, path);
+      };
+      if (std::ranges::any_of(writable_project_paths_, overlaps)) continue;
+      selection_.included[path].is_labeled = true;
+      selection_.left_out.erase(path);
+    }
+  }
+
   static bool is_ended_task(const Container& container) {
     return container.managed_by_swarm && !is_up(container.state.phase);
   }
@@ -88,6 +102,8 @@ class BindSelector {
                          owner_of(container), reason);
     };
     if (mount.rw) writable_.insert(name);
+    if (is_in_project_directory(engine_, source) && (mount.rw || mount.type == "bind"))
+      (mount.rw ? writable_project_paths_ : read_only_project_paths_).insert(source);
     const bool has_data_root = source != engine_.data_root && is_within(engine_.data_root, source);
     // The upload refuses a directory above the data root, which makes the backup partial.
     if (is_labeled && (has_data_root ? !is_ended_task(container) : !is_system_path(source))) {
@@ -123,6 +139,7 @@ class BindSelector {
 
   // Such a path has no data of the user's, or would give restic the swarm's keys.
   bool is_system_path(const std::string& path) const {
+    if (is_in_project_directory(engine_, path)) return false;
     return is_within(engine_.exec_root, path) || path.starts_with("/run/docker") ||
            path.starts_with("/run/panal.") ||
            is_within_any(path, {engine_.data_root, engine_.exec_root, "/proc", "/sys", "/dev", "/var/run",
@@ -133,10 +150,14 @@ class BindSelector {
   const MountUsers& users_;
   const NodeRequest& request_;
   BindSelection selection_;
-  std::set<std::string> writable_;
+  std::set<std::string> writable_, writable_project_paths_, read_only_project_paths_;
 };
 
 }  // namespace
+
+bool is_in_project_directory(const BackupEngine& engine, const std::string& path) {
+  return path.starts_with(engine.data_root + "/projects/");
+}
 
 bool is_workload(const Container& container) { return !container.is_build_step && !container.is_system; }
 

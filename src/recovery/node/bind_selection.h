@@ -15,6 +15,8 @@ struct BindSelection {
 };
 
 BindSelection select_binds(const BackupEngine& engine, const MountUsers& users, const NodeRequest& request);
+// Whether the path is in a directory that `panal deploy` has created for a project. Those have users' files.
+bool is_in_project_directory(const BackupEngine& engine, const std::string& path);
 // Whether the container is a user's, as opposed to one that Panal runs for itself.
 bool is_workload(const Container& container);
 

@@ -82,6 +82,12 @@ class InventoryBuilder {
     return binds_.included.contains(name) || (ledger_.contains(name) && !ledger_.at(name).real_path.empty());
   }
 
+  // A deployment deletes the files that it has sent together with their read-only mount.
+  bool is_withdrawn_file(const std::string& name) const {
+    return is_in_project_directory(engine_, name) && !binds_.included.contains(name) &&
+           ledger_.contains(name) && ledger_.at(name).is_replaceable;
+  }
+
   void add_cluster_volumes() {
     for (ExportableVolume& volume : engine_.trees.list()) {
       NodeInventory::Entry& entry = add({.kind = BackupKind::kClusterVolume,
@@ -141,6 +147,11 @@ class InventoryBuilder {
     unread_.erase(item.name);
     if (!found && found.error().is(kUnresponsiveShare)) unread_[item.name] = found.error();
     const bool is_missing = !found && found.error().code == Code::kNotFound;
+    if ((is_missing || (found && found->path.is_empty)) && is_withdrawn_file(item.name)) {
+      item.copy.time = engine_.restic.loop.wall_now();
+      inventory_.discarded.push_back(std::move(item));
+      co_return;
+    }
     if (is_missing || (found && !found->path.is_directory && !found->path.is_regular)) {
       if (binds_.included.contains(item.name))
         binds_.left_out[item.name] =

@@ -1,8 +1,10 @@
 #include "recovery/restore/node_calls.h"
 
+#include "recovery/restore/homes.h"
 #include "recovery/restore/plan.h"
 #include "recovery/restore/succession.h"
 #include "store/rules.h"
+#include "swarm/control/lookup.h"
 
 namespace panal {
 
@@ -67,6 +69,18 @@ Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context
     notes.clear();
     return hand_over_placement({.store = store, .entropy = context.entropy, .now = context.loop.wall_now()},
                                former, node_id, notes);
+  }));
+  co_return notes;
+}
+
+Task<Result<std::vector<std::string>>> move_homes_to(const BackupContext& context, BackupNode former,
+                                                     std::string node_id) {
+  std::vector<std::string> notes;
+  if (former.id.empty()) co_return notes;
+  CO_TRYV(co_await propose_until_current(context, [&](const Store& store) -> Result<Command> {
+    notes.clear();
+    TRY(const Node* successor, control::find_node(store, node_id));
+    return move_homes(store, former, *successor, context.loop.wall_now(), notes);
   }));
   co_return notes;
 }

@@ -15,5 +15,9 @@ Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext
 // Proposes hand_over_placement(). Returns its notes.
 Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
                                                     std::string node_id);
+// Proposes move_homes(). Returns its notes. It follows the data and the containers, because a deployment to
+// the new home would otherwise start with empty volumes.
+Task<Result<std::vector<std::string>>> move_homes_to(const BackupContext& context, BackupNode former,
+                                                     std::string node_id);
 
 }  // namespace panal

@@ -140,10 +140,13 @@ Task<Result<ItemsRestoreResult>> restore_node(const BackupContext& context, Back
           restore.restored, successor.meta.id, notes);
       !moves.empty())
     CO_TRYV(co_await manager->propose(std::move(moves)));
-  if (former.containers.empty()) co_return std::move(restore.result);
-  CO_TRY(const auto unstarted, co_await restore_containers_on(context, successor.meta.id, former.containers,
-                                                              restore.restored, cancel));
-  notes.insert(notes.end(), unstarted.begin(), unstarted.end());
+  if (!former.containers.empty()) {
+    CO_TRY(const auto unstarted, co_await restore_containers_on(context, successor.meta.id, former.containers,
+                                                                restore.restored, cancel));
+    notes.insert(notes.end(), unstarted.begin(), unstarted.end());
+  }
+  CO_TRY(const auto homes, co_await move_homes_to(context, former, successor.meta.id));
+  notes.insert(notes.end(), homes.begin(), homes.end());
   co_return std::move(restore.result);
 }
 

@@ -139,6 +139,19 @@ void check_restore(const RestoreState& restore, const Store* store, DoctorReport
   if (restore.backup_id.empty()) return;
   if (!restore.has_ended()) check_restore_progress(restore, store, report);
   if (store) check_former_nodes(restore, *store, report);
+  // The restore's own problems say what a project without a home waits for.
+  const bool is_incomplete = std::ranges::any_of(report.problems, [](const Problem& problem) {
+    return problem.kind == ProblemKind::kRestore || problem.kind == ProblemKind::kRestoreNode;
+  });
+  if (is_incomplete)
+    std::erase_if(report.problems,
+                  [](const Problem& problem) { return problem.kind == ProblemKind::kProjectHome; });
+  // A container that waits for its data looks like a missing one, and a deployment would start it without
+  // that.
+  for (std::vector<Problem>* list : {&report.problems, &report.hints})
+    for (Problem& problem : *list)
+      if (problem.kind == ProblemKind::kProjectChanged)
+        problem.fix.insert(0, "First provide the data that a container waits for in `panal backup status`. ");
   for (const RestoreItem& entry : restore.items)
     if (!entry.newer_data_on.empty()) report.problems.push_back(describe_newer_data(entry));
 }

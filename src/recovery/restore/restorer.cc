@@ -224,7 +224,7 @@ void Restorer::start_successions(Session& session, const BackupSettings& setting
   }
 }
 
-// The labels come first, and the containers in a second call.
+// The labels come first, and the containers in a second call. The last call also moves the projects' homes.
 Task<void> Restorer::succeed(Attempt<FormerNode>& attempt, BackupArchive archive, std::string backup_id,
                              std::vector<BackupItem> restored) {
   FormerNode& former = attempt.outcome;
@@ -235,8 +235,16 @@ Task<void> Restorer::succeed(Attempt<FormerNode>& attempt, BackupArchive archive
                                              node == manifest.nodes.end() ? "" : node->containers, restored,
                                              archive.cancel());
   };
-  const auto notes = co_await (former.has_labels ? create_containers()
-                                                 : hand_over_to(context_, former.node, former.successor_id));
+  const auto take_step = [&]() -> Task<Result<std::vector<std::string>>> {
+    CO_TRY(auto done,
+           co_await (former.has_labels ? create_containers()
+                                       : hand_over_to(context_, former.node, former.successor_id)));
+    if (!former.has_labels && former.lacks_containers()) co_return done;
+    CO_TRY(const auto homes, co_await move_homes_to(context_, former.node, former.successor_id));
+    done.insert(done.end(), homes.begin(), homes.end());
+    co_return done;
+  };
+  const auto notes = co_await take_step();
   if (former.has_labels) former.containers = notes ? RestoreStep::kDone : RestoreStep::kFailed;
   former.has_labels |= notes.has_value();
   former.error = notes ? "" : limit_node_text(notes.error().message);

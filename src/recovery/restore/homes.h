@@ -1,0 +1,13 @@
+// Gives the projects of a node in a backup their new home. It does no I/O.
+#pragma once
+#include "recovery/node/messages.h"
+#include "store/store.h"
+
+namespace panal {
+
+// Makes the successor the home of the former node's projects, and adds a note for each that changes its
+// machine.
+Command move_homes(const Store& store, const BackupNode& former, const Node& successor, WallTime now,
+                   std::vector<std::string>& notes);
+
+}  // namespace panal
