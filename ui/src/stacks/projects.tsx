@@ -9,7 +9,7 @@ import { defineMessages } from '../text/messages';
 
 const msg = defineMessages({
   title: ['Compose projects', 'Proyectos Compose'],
-  about: ['A Compose project on {node}. Change it there with panal compose.', 'Un proyecto Compose en {node}. Modifícalo allí con panal compose.'],
+  about: ['A Compose project on {node}. Change it with panal deploy or panal compose, whichever has started it.', 'Un proyecto Compose en {node}. Modifícalo con panal deploy o panal compose, según cuál lo haya iniciado.'],
   gone: ['This project no longer exists.', 'Este proyecto ya no existe.'],
 });
 
