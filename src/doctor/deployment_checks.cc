@@ -7,8 +7,10 @@
 
 #include "base/shell_words.h"
 #include "swarm/stacks/deployment.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/progress.h"
 #include "swarm/stacks/steps.h"
+#include "swarm/verdict/container_verdict.h"
 
 namespace panal {
 
@@ -73,6 +75,10 @@ static bool is_settled_release(const StackHistory& history, const Revision& revi
 // then on counts, so that the next change does not bring the problem back.
 static bool has_stack_recovered(const Store& store, const StackHistory& history,
                                 const StackDeployment& failed) {
+  // The leader observes only the swarm services, so `has_worked` says nothing about the containers at home.
+  if (history.home && !stacks::find_stack_service(store, history.meta.id, failed.failure.service))
+    return false;
+
   bool is_wanted = is_fully_applied(store, history, failed), has_worked = false;
   uint64_t previous = 0;
   for (const Revision& revision : history.revisions) {
@@ -88,9 +94,11 @@ static bool has_stack_recovered(const Store& store, const StackHistory& history,
   return has_worked;
 }
 
-static std::string name_deployment(const std::string& stack, const StackDeployment& deployment) {
-  return fmt::format("The {} of the stack {}", deployment.plan.restored_revision ? "rollback" : "deployment",
-                     stack);
+static bool is_project(const StackHistory& history) { return history.home || history.is_swarm_project; }
+
+static std::string name_deployment(const StackHistory& history, const StackDeployment& deployment) {
+  return fmt::format("The {} of the {} {}", deployment.plan.restored_revision ? "rollback" : "deployment",
+                     is_project(history) ? "project" : "stack", history.meta.id);
 }
 
 // The service's own problem raises the only alert. A paused update and a closed port have no subject, because
@@ -115,10 +123,13 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
   Problem problem{
       .kind = ProblemKind::kDeploymentFailed,
       .message = fmt::format(
-          "{} has failed{}: {}.", name_deployment(stack, *failed),
+          "{} has failed{}: {}.", name_deployment(history, *failed),
           failed->is_atomic() && failed->result == DeploymentResult::kRestored ? " and was rolled back" : "",
           failed->failure.message),
-      .fix = "Fix the cause, and deploy the stack again. To leave the stack as it is, dismiss the failure.",
+      .fix = is_project(history) ? "Fix the cause, and run `panal deploy` again. To leave the project as it "
+                                   "is, dismiss the failure."
+                                 : "Fix the cause, and deploy the stack again. To leave the stack as it is, "
+                                   "dismiss the failure.",
       .commands = {"panal stack dismiss " + shell_quote(stack)},
       .object = "stack/" + stack,
       .since = failed->state_changed};
@@ -127,6 +138,10 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
   if (const Service* service = stacks::find_stack_service(store, stack, failed->failure.service);
       service && !was_anything_undone(history, *failed))
     attribute_to_failed_service(*service, report, problem);
+  if (const HomeService* service = stacks::find_home_service(history, failed->failure.service);
+      service && history.home && !was_anything_undone(history, *failed))
+    if (const Node* node = stacks::find_home_node(store, *history.home))
+      problem.caused_by = {container_subject(node->meta.id, stack + "/" + service->name)};
   (failed->acknowledgment == Acknowledgment::kReceived ? report.hints : report.problems)
       .push_back(std::move(problem));
 }
@@ -140,13 +155,14 @@ static void check_overdue_deployment(const Store& store, const StackHistory& his
     return;
 
   const Service* job = stacks::find_awaited_job(store, history, *open);
-  const bool needs_force = job && open->is_atomic();
+  const std::string job_name = job ? job->spec.name : stacks::find_running_home_job(history, *open);
+  const bool needs_force = !job_name.empty() && open->is_atomic();
   Problem problem{
       .kind = ProblemKind::kDeploymentOverdue,
-      .message =
-          fmt::format("{} has not finished after {} minutes{}.{}", name_deployment(stack, *open),
-                      kOverdueDeploymentAge.count(), job ? ": it waits for the job " + job->spec.name : "",
-                      open->is_active() ? " Later deployments and rollbacks wait for it." : ""),
+      .message = fmt::format("{} has not finished after {} minutes{}.{}", name_deployment(history, *open),
+                             kOverdueDeploymentAge.count(),
+                             job_name.empty() ? "" : ": it waits for the job " + job_name,
+                             open->is_active() ? " Later deployments and rollbacks wait for it." : ""),
       .fix = fmt::format(
           "If it only needs more time, run `panal stack dismiss {}`. Otherwise, {} can cancel it.{}",
           shell_quote(stack), open->user.empty() ? "an admin" : "the user " + open->user + " or an admin",
@@ -156,6 +172,10 @@ static void check_overdue_deployment(const Store& store, const StackHistory& his
                    fmt::format("panal stack cancel {}{}", needs_force ? "--force " : "", shell_quote(stack))},
       .object = "stack/" + stack,
       .since = open->started};
+  if (const HomeService* at_home = job ? nullptr : stacks::find_home_service(history, job_name);
+      at_home && history.home)
+    problem.fix += fmt::format(" On {}, `panal compose -p {} logs {}` shows the job's output.",
+                               history.home->hostname, shell_quote(stack), shell_quote(at_home->name));
   report.problems.push_back(std::move(problem));
 }
 

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "base/text.h"
+#include "doctor/project_checks.h"
 #include "model/cluster_state.h"
 #include "model/loopback_ports.h"
 #include "swarm/http_ingress/sources.h"
@@ -43,11 +44,17 @@ static std::vector<std::string> commands_to_remove_node(const Node& node) {
 static void advise_removal(const Store& store, const Node& node, Problem& problem) {
   problem.commands = commands_to_remove_node(node);
   problem.since = node.meta.updated;
+  const std::string home_role = describe_home_role(store, node);
+  if (!home_role.empty()) {
+    problem.fix += " It is " + home_role + ", whose containers and data stay on that machine.";
+    problem.commands.back() = "panal node rm --force " + node.meta.id;
+  }
+
   const bool is_primary =
       std::ranges::any_of(store.indexes.volumes_by_node(node.meta.id),
                           [&](const std::string& id) { return store.volume(id)->primary == node.meta.id; });
   if (!is_primary) {
-    problem.remedy = Remedy::kRun;
+    problem.remedy = home_role.empty() ? Remedy::kRun : Remedy::kManual;
     return;
   }
   problem.fix += " Before that, fail over the cluster volumes of which it is the primary.";

@@ -5,6 +5,7 @@
 #include "doctor/deployment_checks.h"
 #include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
+#include "doctor/project_checks.h"
 #include "doctor/volume_checks.h"
 #include "doctor/workload_checks.h"
 #include "node/swarm_node.h"
@@ -87,6 +88,7 @@ DoctorReport ProblemEvaluator::evaluate(const LeaderReports& reports, const Prob
   if (manager) check_images(manager->store(), reports.images, report);
   check_workloads(manager ? &manager->store() : nullptr, with_own_containers(reports.findings), report);
   if (manager) check_deployments(manager->store(), loop_.wall_now(), report);
+  if (manager) check_projects(manager->store(), reports.findings, loop_.wall_now(), report);
   check_http_ingress(reports.ingress, report);
   if (manager) check_floating_address(manager->store(), reports.findings, report);
   return report;

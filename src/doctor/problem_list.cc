@@ -59,7 +59,8 @@ static bool is_swarm_warning(const Problem& problem) {
 // deployment is a hint only once its client has reported it.
 static bool is_quiet_hint(const Problem& problem) {
   return problem.kind == ProblemKind::kSingleManager || problem.kind == ProblemKind::kVolumesWithoutBackup ||
-         problem.kind == ProblemKind::kNoHealthCheck || problem.kind == ProblemKind::kDeploymentFailed;
+         problem.kind == ProblemKind::kNoHealthCheck || problem.kind == ProblemKind::kDeploymentFailed ||
+         problem.kind == ProblemKind::kProjectChanged;
 }
 
 std::vector<std::string> problem_warnings(const DoctorReport& report) {

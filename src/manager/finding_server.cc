@@ -1,6 +1,7 @@
 #include "manager/finding_server.h"
 
 #include "base/json.h"
+#include "manager/project_findings.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -16,7 +17,10 @@ FindingServer::FindingServer(Loop& loop, LeaderQueries& queries, const RaftNode&
 }
 
 WorkloadFindings FindingServer::collect(const FindingQuery& query) const {
-  return collect_findings(raft_.store(), facts_, query, loop_.wall_now());
+  WorkloadFindings findings = collect_findings(raft_.store(), facts_, query, loop_.wall_now());
+  if (query.service_id.empty() && !query.lists_all_containers)
+    add_changed_containers(raft_.store(), facts_.reported, loop_.wall_now(), findings);
+  return findings;
 }
 
 static bool is_led_by_release_without_facts(const RaftNode& raft) {

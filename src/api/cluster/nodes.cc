@@ -9,10 +9,12 @@
 #include "api/cluster/swarm_writer.h"
 #include "api/plugins.h"
 #include "base/text.h"
+#include "doctor/project_checks.h"
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
 #include "swarm/control/lookup.h"
 #include "swarm/scheduler/left_data_advice.h"
+#include "swarm/stacks/home.h"
 
 namespace panal {
 
@@ -137,12 +139,28 @@ static Task<Result<>> handle_update_node(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(200);
 }
 
+// A home that has joined again passes its projects on to its new entry, which then counts while it is down,
+// too.
+static Result<Command> remove_node_and_keep_homes(const control::Context& context, const std::string& name,
+                                                  control::NodeRemoval mode) {
+  TRY(Command command, control::remove_node(context, name, mode));
+  TRY(const Node* node, control::find_node(context.store, name));
+  if (mode != control::NodeRemoval::kForce) TRYV(check_is_no_home(context.store, *node));
+  for (const auto& [project, history] : context.store.stacks) {
+    if (!history.home || history.home->node_id != node->meta.id) continue;
+    if (const Node* rejoined = stacks::find_home_node(context.store, *history.home); rejoined != node)
+      command.home_changes.push_back(
+          {project, HomeChange::Action::kMove, stacks::make_project_home(*rejoined)});
+  }
+  return command;
+}
+
 static Task<Result<>> handle_remove_node(ApiDeps& deps, Call& call) {
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   const std::string name = resolve_self(deps, call.arg());
   const auto mode =
       call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
-  CO_TRYV(co_await writer.propose(control::remove_node, name, mode));
+  CO_TRYV(co_await writer.propose(remove_node_and_keep_homes, name, mode));
   co_return co_await call.reply(200);
 }
 
@@ -151,8 +169,13 @@ static Task<Result<>> handle_node_volume_warnings(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
   const Store& store = manager->store();
   CO_TRY(const Node* node, control::find_node(store, resolve_self(deps, call.arg())));
-  const JsonObject out{{"Drain", json_array(drain_warnings(store, *node))},
-                       {"Remove", json_array(node_removal_warnings(store, *node))}};
+  std::vector<std::string> drain = drain_warnings(store, *node),
+                           removal = node_removal_warnings(store, *node);
+  if (!stacks::find_projects_at(store, *node).empty()) {
+    drain.push_back(describe_home_drain(store, *node));
+    removal.push_back(describe_home_removal(store, *node));
+  }
+  const JsonObject out{{"Drain", json_array(drain)}, {"Remove", json_array(removal)}};
   co_return co_await call.reply_json(200, out);
 }
 

@@ -1,0 +1,114 @@
+#include "doctor/project_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/shell_words.h"
+#include "doctor/node_checks.h"
+#include "manager/project_findings.h"
+#include "model/cluster_state.h"
+#include "swarm/stacks/home.h"
+
+namespace panal {
+
+// A machine that has joined again and is down has the problem of its node.
+static bool has_lost_home(const Store& store, const StackHistory& history) {
+  const RecordedHome* current = history.home ? history.current_home() : nullptr;
+  if (!current || current->release.services.empty() || stacks::find_home_node(store, *history.home))
+    return false;
+  return history.home->machine_id.empty() || std::ranges::none_of(store.nodes, [&history](const auto& entry) {
+           return entry.second.state != NodeState::kReady &&
+                  entry.second.description.machine_id == history.home->machine_id;
+         });
+}
+
+static Problem lost_home_problem(const StackHistory& history) {
+  const std::string& project = history.meta.id;
+  return {
+      .kind = ProblemKind::kProjectHome,
+      .message = fmt::format("The home of the project {}, node {}, is no longer in the swarm.", project,
+                             history.home->hostname),
+      .fix = fmt::format(
+          "Let that machine join again, or restore it on another node with `panal backup restore --node {} "
+          "--to-node NODE`. Without a backup, copy the project's data to a node, and run `panal deploy "
+          "--node NODE`. To give the project up, run `panal stack rm {}`.",
+          shell_quote(history.home->hostname), shell_quote(project)),
+      .commands = {"panal node ls"},
+      .object = "stack/" + project};
+}
+
+static void report_changed_project(const StackHistory& history, const Node& node,
+                                   const std::set<std::string>& services, DoctorReport& report) {
+  const std::string& project = history.meta.id;
+  const bool has_swarm_services =
+      history.count_services(history.latest()) > history.current_home()->release.services.size();
+  Problem problem{
+      .kind = ProblemKind::kProjectChanged,
+      .message = fmt::format(
+          "Containers of the project {} on {} were added, replaced or removed outside a deployment: {}. {}",
+          project, display_name(node), list_first_names({services.begin(), services.end()}),
+          has_swarm_services ? "Its swarm services cannot reach a container that Compose has created."
+                             : "Its history lacks that change."),
+      .fix = fmt::format("Run `panal deploy` in the project's directory. If the project is not needed, run "
+                         "`panal stack rm {}`.",
+                         shell_quote(project)),
+      .commands = {"panal stack ps " + shell_quote(project)},
+      .node = display_name(node),
+      .object = "stack/" + project};
+  (has_swarm_services ? report.problems : report.hints).push_back(std::move(problem));
+}
+
+void check_projects(const Store& store, const WorkloadFindings& findings, WallTime now,
+                    DoctorReport& report) {
+  for (const auto& [project, history] : store.stacks) {
+    if (has_lost_home(store, history)) report.problems.push_back(lost_home_problem(history));
+    const RecordedHome* recorded = find_settled_home(history, now);
+    const Node* node = recorded ? stacks::find_home_node(store, *history.home) : nullptr;
+    if (!node || node->state != NodeState::kReady) continue;
+
+    // The findings may be older than the store, and also have failing containers.
+    std::set<std::string> services;
+    for (const NodeContainer& container : findings.containers)
+      if (const ContainerFacts& facts = container.facts;
+          facts.project == project && container.node_id == node->meta.id &&
+          recorded->release.find(facts.service) &&
+          !std::ranges::binary_search(recorded->containers, facts.id))
+        services.insert(facts.service);
+    if (!services.empty()) report_changed_project(history, *node, services, report);
+  }
+}
+
+std::string describe_home_role(const Store& store, const Node& node) {
+  const std::vector<std::string> projects = stacks::find_projects_at(store, node);
+  if (projects.empty()) return {};
+  return fmt::format("the home of the {} {}", projects.size() == 1 ? "project" : "projects",
+                     list_first_names(projects));
+}
+
+Result<> check_is_no_home(const Store& store, const Node& node) {
+  const std::string role = describe_home_role(store, node);
+  if (role.empty()) return {};
+  return fail(Code::kConflict,
+              fmt::format("node {0} is {1}: let that machine join again, or restore it on another node with "
+                          "\"panal backup restore --node {0} --to-node NODE\", or use --force to leave the "
+                          "containers and their data behind",
+                          display_name(node), role));
+}
+
+std::string describe_home_drain(const Store& store, const Node& node) {
+  return fmt::format(
+      "{} is {}, whose containers stay there and keep running. To move a project, copy its data to another "
+      "node, and run \"panal deploy --node NODE\".",
+      display_name(node), describe_home_role(store, node));
+}
+
+std::string describe_home_removal(const Store& store, const Node& node) {
+  return fmt::format(
+      "{0} was {1}, whose containers and data stay on that machine. If it does not join again and an "
+      "off-site "
+      "backup has it, run \"panal backup restore --node {0} --to-node NEW\".",
+      display_name(node), describe_home_role(store, node));
+}
+
+}  // namespace panal

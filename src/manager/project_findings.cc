@@ -1,0 +1,61 @@
+#include "manager/project_findings.h"
+
+#include <algorithm>
+
+#include "model/cluster_state.h"
+#include "swarm/stacks/home.h"
+
+namespace panal {
+
+// A deployment polls the home itself, so it can end before the node's facts have reached the leader.
+static constexpr Duration kHomeFactsDelay = std::chrono::seconds(5);
+
+const RecordedHome* find_settled_home(const StackHistory& history, WallTime now) {
+  const RecordedHome* current = history.home ? history.current_home() : nullptr;
+  const auto is_recent = [now](const StackDeployment& deployment) {
+    return deployment.is_open() || !has_elapsed(now, deployment.state_changed, kHomeFactsDelay);
+  };
+  if (!current || std::ranges::any_of(history.deployments, is_recent)) return nullptr;
+
+  // A deployment that has ended early has not seen all services.
+  uint64_t expected_count = 0;
+  for (const HomeService& service : current->release.services) expected_count += service.replicas;
+  return current->containers.size() < expected_count ? nullptr : current;
+}
+
+// The facts lack a container that has never started, and a finished command's container may be pruned.
+static std::optional<ContainerFacts> find_changed_container(const std::string& project,
+                                                            const RecordedHome& recorded,
+                                                            const HomeService& service,
+                                                            const NodeFacts& facts) {
+  ContainerFacts changed;
+  changed.project = project;
+  changed.service = service.name;
+  uint64_t count = 0;
+  for (const ContainerFacts& container : facts.containers) {
+    if (container.project != project || container.service != service.name) continue;
+    ++count;
+    if (!std::ranges::binary_search(recorded.containers, container.id)) changed.id = container.id;
+  }
+  const bool lacks_container = count < service.replicas && facts.omitted_containers == 0 &&
+                               !stacks::is_one_time_at_home(recorded, service);
+  return lacks_container || !changed.id.empty() ? std::optional(std::move(changed)) : std::nullopt;
+}
+
+void add_changed_containers(const Store& store, const ReportedFacts& facts, WallTime now,
+                            WorkloadFindings& findings) {
+  const size_t limit = findings.containers.size() + kMaxHomeServices;
+  for (const auto& [project, history] : store.stacks) {
+    const RecordedHome* recorded = find_settled_home(history, now);
+    const Node* node = recorded ? stacks::find_home_node(store, *history.home) : nullptr;
+    const NodeFacts* reported = node ? facts.of(node->meta.id) : nullptr;
+    if (!reported || !facts.is_current(node->meta.id)) continue;
+    for (const HomeService& service : recorded->release.services)
+      if (auto changed = find_changed_container(project, *recorded, service, *reported);
+          changed && findings.containers.size() < limit)
+        findings.containers.push_back(
+            {.node_id = node->meta.id, .node = display_name(*node), .facts = std::move(*changed)});
+  }
+}
+
+}  // namespace panal
