@@ -38,25 +38,48 @@ static Problem lost_home_problem(const StackHistory& history) {
       .object = "stack/" + project};
 }
 
+// A node that leaves the swarm disconnects its containers from the overlays, and keeps them running.
+static bool has_left_overlays(const Store& store, const StackHistory& history, const Node& home) {
+  const WallTime deployed =
+      history.deployments.empty() ? history.revisions.back().time : history.deployments.back().started;
+  if (home.meta.created <= deployed) return false;
+
+  std::set<std::string> overlays;
+  for (const auto& [name, recorded] : history.specs_of(history.latest()))
+    for (const NetworkAttachment& attachment : recorded->spec.task.networks)
+      if (const ClusterNetwork* network = store.network(attachment.target);
+          network && network->network.name.ends_with("_swarm"))
+        overlays.insert(attachment.target);
+  for (const std::string& id : store.indexes.tasks_by_node(home.meta.id))
+    for (const auto& joined : store.task(id)->networks)
+      if (is_attachment(*store.task(id)) && overlays.contains(joined.network_id)) return false;
+  return !overlays.empty();
+}
+
+static Problem changed_project_problem(const std::string& project, const Node& home, std::string message) {
+  return {
+      .kind = ProblemKind::kProjectChanged,
+      .message = std::move(message),
+      .fix = fmt::format("Run `panal deploy` in the project's directory. If the project is not needed, run "
+                         "`panal stack rm {}`.",
+                         shell_quote(project)),
+      .commands = {"panal stack ps " + shell_quote(project)},
+      .node = display_name(home),
+      .object = "stack/" + project};
+}
+
 static void report_changed_project(const StackHistory& history, const Node& node,
                                    const std::set<std::string>& services, DoctorReport& report) {
   const std::string& project = history.meta.id;
   const bool has_swarm_services =
       history.count_services(history.latest()) > history.current_home()->release.services.size();
-  Problem problem{
-      .kind = ProblemKind::kProjectChanged,
-      .message = fmt::format(
-          "Containers of the project {} on {} were added, replaced or removed outside a deployment: {}. {}",
-          project, display_name(node), list_first_names({services.begin(), services.end()}),
-          has_swarm_services ? "Its swarm services cannot reach a container that Compose has created."
-                             : "Its history lacks that change."),
-      .fix = fmt::format("Run `panal deploy` in the project's directory. If the project is not needed, run "
-                         "`panal stack rm {}`.",
-                         shell_quote(project)),
-      .commands = {"panal stack ps " + shell_quote(project)},
-      .node = display_name(node),
-      .object = "stack/" + project};
-  (has_swarm_services ? report.problems : report.hints).push_back(std::move(problem));
+  const std::string message = fmt::format(
+      "Containers of the project {} on {} were added, replaced or removed outside a deployment: {}. {}",
+      project, display_name(node), list_first_names({services.begin(), services.end()}),
+      has_swarm_services ? "Its swarm services cannot reach a container that Compose has created."
+                         : "Its history lacks that change.");
+  (has_swarm_services ? report.problems : report.hints)
+      .push_back(changed_project_problem(project, node, message));
 }
 
 void check_projects(const Store& store, const WorkloadFindings& findings, WallTime now,
@@ -75,7 +98,15 @@ void check_projects(const Store& store, const WorkloadFindings& findings, WallTi
           recorded->release.find(facts.service) &&
           !std::ranges::binary_search(recorded->containers, facts.id))
         services.insert(facts.service);
-    if (!services.empty()) report_changed_project(history, *node, services, report);
+    if (!services.empty())
+      report_changed_project(history, *node, services, report);
+    else if (!recorded->release.services.empty() && has_left_overlays(store, history, *node))
+      report.problems.push_back(changed_project_problem(
+          project, *node,
+          fmt::format(
+              "The home of the project {}, node {}, has joined the swarm since the last deployment, and its "
+              "containers are not on the network of the swarm services.",
+              project, display_name(*node))));
   }
 }
 

@@ -3,7 +3,6 @@
 #include "doctor/deployment_checks.h"
 #include "doctor/node_checks.h"
 #include "manager/project_findings.h"
-#include "recovery/restore/homes.h"
 #include "swarm/stacks/home.h"
 #include "swarm/testing/fake_cluster_test.h"
 
@@ -138,21 +137,17 @@ TEST_CASE("doctor: no program removes a home, and a project without one is a pro
   CHECK(c.is_quiet());
 }
 
-TEST_CASE("restore: a successor becomes the home, unless the machine itself is back") {
+TEST_CASE("doctor: a home that has joined again is not on the overlay of the swarm services") {
   ShopAtHome c;
-  c.store.nodes.erase("a");
-  std::vector<std::string> notes;
-  const auto move = [&](const BackupNode& former) {
-    return move_homes(c.store, former, *c.store.node("b"), c.now, notes).home_changes;
-  };
-  CHECK(move({"other", "other", "other"}).empty());
-  CHECK(move({"a", "a", "machine"}).at(0).home.node_id == "b");
-  CHECK(move({"rejoined", "a", "machine"}).size() == 1);
-  Node back = *c.store.node("b");
-  back.meta.id = "back";
-  back.description.machine_id = "machine";
-  c.store.nodes["back"] = back;
-  CHECK(move({"a", "a", "machine"}).empty());
+  c.store.networks["overlay"].network.name = "shop_default_swarm";
+  c.history().specs.push_back({.spec = c.make_spec("shop_web", 2), .first_revision = 1});
+  c.history().specs.back().spec.task.networks.emplace_back().target = "overlay";
+  CHECK(c.is_quiet());
+  c.store.nodes.at("a").meta.created = c.now += 1min;
+  CHECK(c.check().problems.at(0).message.contains("has joined the swarm since"));
+  c.add_deployment(DeploymentState::kSucceeded, DeploymentResult::kSucceeded);
+  c.now += 1min;
+  CHECK(c.is_quiet());
 }
 
 }  // namespace panal

@@ -30,6 +30,7 @@ class ProjectBackupTest(RecoveryCase):
         self.wait(lambda: self.cluster.exec("shop_web", "ping", "-c1", "-W1", "db").code == 0, "the service reaches the container")
         self.assertEqual(self.panal("stack", "source", "shop").check().out, laptop.read("compose.yaml"))
         self.assertEqual(len(self.panal("stack", "history", "--format", "{{.Cause}}", "shop").check().lines), 2)
+        self.wait(lambda: not {"project-changed", "project-home"} & set(self.problems()), "the project has no problem")
         before = runs(home)
         self.assertFails(self.panal("stack", "rollback", "shop"), "no longer has the files of that revision")
         self.assertEqual(runs(home), before)
