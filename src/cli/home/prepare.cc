@@ -71,6 +71,7 @@ class Preparer {
     if (std::string question = find_adoption_question(candidate, out_.changes); !question.empty())
       ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
+    if (!request_.is_dry_run && sent_) TRYV(sent_->store_contents());
     if (!request_.is_dry_run && !out_.is_unchanged) TRYV(store());
     return std::move(out_);
   }
@@ -276,7 +277,6 @@ class Preparer {
   }
 
   Result<> store() {
-    if (sent_) TRYV(sent_->store_contents());
     const bool is_approved = (survey_.claim.may_write && survey_.claim.directory == survey_.directory) ||
                              !replaced_files().empty();
     TRYV(store_.write_claim({survey_.directory, is_approved}));

@@ -123,19 +123,27 @@ class QuestionFinder {
   }
 
   void ask_about_omitted_files() {
-    std::set<std::string> earlier;
+    std::set<std::string> earlier, env_files;
     if (const auto& previous = survey_.previous_project; previous && !candidate_.request.is_move) {
+      env_files.insert(previous->env_files.begin(), previous->env_files.end());
+      if (const std::string path = previous->dir + "/.env";
+          survey_.previous->inputs.contents.contains(path) && previous->dir == project_.dir)
+        env_files.insert(path);
+      earlier = env_files;
       earlier.insert(previous->files.begin(), previous->files.end());
-      earlier.insert(previous->env_files.begin(), previous->env_files.end());
     } else {
       for (const auto& [service, files] : survey_.file_sets)
         if (project_.find_service(service)) earlier.insert(files.begin(), files.end());
     }
     for (const std::string& path : earlier) {
-      const bool is_deleted =
-          !exists(path) || (candidate_.sent && candidate_.sent->replaced().contains(path));
-      if (!is_deleted && !candidate_.content.inputs.contents.contains(path))
+      if (candidate_.content.inputs.contents.contains(path) ||
+          (candidate_.sent && candidate_.sent->replaced().contains(path)))
+        continue;
+      // A restore does not bring back an env file, and defaults would silently take its place.
+      if (exists(path))
         questions_.push_back("The project runs with " + path + ", which this command leaves out.");
+      else if (env_files.contains(path))
+        questions_.push_back("The project runs with " + path + ", which the node no longer has.");
     }
   }
 

@@ -66,6 +66,8 @@ class BothKindsTest(ProjectCase):
             script = "ping -c1 -W5 db > /dev/null && ping -c1 -W5 postgres > /dev/null && cat /app.conf && ls /etc/apk"
             self.assertEqual(self.cluster.exec("shop_app", "sh", "-c", script, number=number).out.strip(), "firstone.conf")
         until(lambda: self.manager.docker("exec", "postgres", "nslookup", "app.").code == 0, "the container finds the service")
+        shop.write("app.conf", "second")
+        self.assertIn("stays as it is", shop.deploy().check().err)
         self.panal("stack", "rm", "shop").check()
         self.assertEqual(self.docker("network", "ls", "-q", "-f", "name=shop").check().out, "")
 
