@@ -21,6 +21,7 @@
 #include "sim/engine/scenario.h"
 #include "sim/membership/scenario.h"
 #include "sim/paths/scenario.h"
+#include "sim/projects/scenario.h"
 #include "sim/scenario.h"
 #include "sim/volumes/scenario.h"
 
@@ -29,14 +30,15 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--backups | --deployments | --engine | --membership | --paths | --volumes] [--seed N] "
+    "usage: sim [--backups | --deployments | --engine | --membership | --paths | --projects | --volumes] "
+    "[--seed N] "
     "[--seeds COUNT] "
     "[--minutes M] "
     "[--keep-going] "
     "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kBackups, kDeployments, kEngine, kMembership, kPaths, kVolumes };
+enum class Simulator { kCluster, kBackups, kDeployments, kEngine, kMembership, kPaths, kProjects, kVolumes };
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -85,6 +87,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.simulator = Simulator::kMembership;
     } else if (arg == "--paths") {
       options.simulator = Simulator::kPaths;
+    } else if (arg == "--projects") {
+      options.simulator = Simulator::kProjects;
     } else if (arg == "--volumes") {
       options.simulator = Simulator::kVolumes;
     } else if (arg == "--keep-going") {
@@ -138,6 +142,7 @@ std::string run_seed(const Options& options, uint64_t seed) {
                                            .print_stats = options.print_stats,
                                            .repeat = seed % repeat_every == 0,
                                            .only_deployments = options.simulator == Simulator::kDeployments};
+  if (options.simulator == Simulator::kProjects) return panal::project_sim::run_seed(seed, run_options);
   if (options.simulator == Simulator::kVolumes) return panal::volume_sim::run_seed(seed, run_options);
   if (options.simulator == Simulator::kMembership) return panal::membership_sim::run_seed(seed, run_options);
   return panal::sim::run_seed(seed, run_options);

@@ -303,7 +303,7 @@ std::string run_seed(uint64_t seed, const RunOptions& options) {
     outcome.violation = "two runs of this seed differ";
   g_world = nullptr;
   if (options.print_stats) {
-    for (const std::string& step : outcome.judged_steps) ++g_step_counts[step];
+    count_steps(outcome.judged_steps);
     fmt::print(
         "seed {}: {}, {} events, {} entries, {} leaders, {} installs, {} starts from a snapshot, "
         "{} acknowledged, {} refused, settled in {:.1f} s, {} of the events for judging alerts\n",
@@ -317,6 +317,12 @@ std::string run_seed(uint64_t seed, const RunOptions& options) {
 void print_step_counts() {
   for (const auto& [step, count] : g_step_counts) fmt::print("{:6} {}\n", count, step);
 }
+
+void count_steps(const std::vector<std::string>& steps) {
+  for (const std::string& step : steps) ++g_step_counts[step];
+}
+
+void set_traced_world(const SimWorld* world) { g_world = world; }
 
 void print_current_trace() {
   if (g_world) print_trace(*g_world);

@@ -3,8 +3,11 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace panal::sim {
+
+class SimWorld;
 
 struct RunOptions {
   bool verbose = false;
@@ -17,6 +20,9 @@ struct RunOptions {
 std::string run_seed(uint64_t seed, const RunOptions& options);
 // Prints how often each routine step and lasting fault has occurred in the seeds that ran with `print_stats`.
 void print_step_counts();
+void count_steps(const std::vector<std::string>& steps);
+// Sets the run in progress. `world` may be null.
+void set_traced_world(const SimWorld* world);
 // Prints the end of the trace of the run in progress, if there is one.
 void print_current_trace();
 

@@ -5,6 +5,7 @@
 #include "api/stacks/revisions.h"
 #include "manager/home_poller.h"
 #include "store/stack_recorder.h"
+#include "swarm/stacks/home_removal.h"
 #include "swarm/stacks/rollback.h"
 
 namespace panal::stacks {
@@ -66,38 +67,11 @@ static Task<Result<>> handle_read_home_release(ApiDeps& deps, Call& call) {
                  {"Origins", std::move(origins)}});
 }
 
-static Task<Result<>> change_home(SwarmWriter& writer, std::string stack, HomeChange::Action action) {
-  CO_TRYV(co_await writer.propose([&](const Context& context) -> Result<Command> {
-    Command command;
-    command.time = context.now;
-    command.home_changes.push_back({stack, action});
-    return command;
-  }));
-  co_return Result<>{};
-}
-
-// A deployment that has not ended may still have containers of any earlier release.
-static HomeRequest make_removal_request(ApiDeps& deps, const Store& store, const StackHistory& history,
-                                        const Node& node) {
-  std::set<std::string> services;
-  for (const RecordedHome& recorded : history.home_releases)
-    for (const HomeService& service : recorded.release.services) services.insert(service.name);
-  const std::string id = deps.entropy.swarm_id();
-  return {.project = history.meta.id,
-          .node_id = node.meta.id,
-          .run = id,
-          .swarm_id = store.cluster.meta.id,
-          .index = store.index,
-          .order = HomeOrder{.project = history.meta.id,
-                             .deployment = id,
-                             .action = HomeAction::kPrune,
-                             .obsolete = {services.begin(), services.end()}}};
-}
-
 static Task<Result<>> remove_containers_at_home(SwarmWriter& writer, Call& call, Node node) {
   ApiDeps& deps = writer.deps();
   const Store& store = writer.store();
-  const HomeRequest request = make_removal_request(deps, store, stack_history(store, call.arg()), node);
+  const HomeRequest request =
+      make_removal_request(store, stack_history(store, call.arg()), node, deps.entropy.swarm_id());
   const std::string address = find_home_address(store, node, deps.swarm.node_id());
   const auto disconnected = call.cancel_on_disconnect();
   while (!disconnected->is_cancelled()) {
@@ -113,6 +87,7 @@ static Task<Result<>> handle_remove_home(ApiDeps& deps, Call& call) {
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   const std::optional<ProjectHome> home = stack_history(writer.store(), stack).home;
   if (!home) co_return fail(Code::kNotFound, "stack " + stack + " has no home");
+  std::string last_deployment = stack_history(writer.store(), stack).last_deployment_id();
   JsonArray warnings;
   if (const Node* found = find_home_node(writer.store(), *home)) {
     const Node node = *found;
@@ -120,14 +95,15 @@ static Task<Result<>> handle_remove_home(ApiDeps& deps, Call& call) {
       permitted.error().message += ": start it, or remove it first with \"panal node rm --force\"";
       co_return permitted;
     }
-    CO_TRYV(co_await change_home(writer, stack, HomeChange::Action::kInterrupt));
+    CO_TRYV(co_await writer.propose(interrupt_home, stack));
+    last_deployment = stack_history(writer.store(), stack).last_deployment_id();
     if (const Result<> removed = co_await remove_containers_at_home(writer, call, node); !removed)
       co_return fail(wrap("node " + node.description.hostname, removed.error()));
   } else {
     warnings.emplace_back("node " + home->hostname +
                           " is no longer in the swarm, so it keeps any containers of the project");
   }
-  CO_TRYV(co_await change_home(writer, stack, HomeChange::Action::kForget));
+  CO_TRYV(co_await writer.propose(forget_home, stack, last_deployment));
   co_return co_await call.reply_json(200, JsonObject{{"Warnings", std::move(warnings)}});
 }
 

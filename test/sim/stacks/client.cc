@@ -88,6 +88,22 @@ Task<void> handle_client_request(SimNode* node, Operator::Request request, Clien
 
 // ---- The client
 
+Task<Result<>> send_with_retries(SimWorld& world, Operator::Request request,
+                                 std::function<Task<Result<>>()> pause) {
+  const MonoTime deadline = world.timeline.now + kClientRequestTimeout;
+  for (;;) {
+    ClientResponse response;
+    if (SimNode* leader = world.leader())
+      leader->process->scope.spawn(handle_client_request(leader, request, &response));
+    else
+      response.result = fail(Code::kUnavailable, "the swarm has no leader");
+    while (!response.result) co_await world.loop.sleep(kResponsePollInterval);
+    if (*response.result || response.is_rejection || world.timeline.now >= deadline)
+      co_return *response.result;
+    CO_TRYV(co_await pause());
+  }
+}
+
 StackClient::StackClient(Operator& user, std::string id, std::optional<StackFile> file, DeployOptions options)
     : user_(user),
       id_(std::move(id)),
@@ -227,19 +243,7 @@ void StackClient::cancel() {
 }
 
 Task<Result<>> StackClient::send(Operator::Request request) {
-  SimWorld& world = user_.world;
-  const MonoTime deadline = world.timeline.now + kClientRequestTimeout;
-  for (;;) {
-    ClientResponse response;
-    if (SimNode* leader = world.leader())
-      leader->process->scope.spawn(handle_client_request(leader, request, &response));
-    else
-      response.result = fail(Code::kUnavailable, "the swarm has no leader");
-    while (!response.result) co_await world.loop.sleep(kResponsePollInterval);
-    if (*response.result || response.is_rejection || world.timeline.now >= deadline)
-      co_return *response.result;
-    CO_TRYV(co_await pause());
-  }
+  return send_with_retries(user_.world, std::move(request), std::bind_front(&StackClient::pause, this));
 }
 
 Task<Result<>> StackClient::pause() {

@@ -30,6 +30,10 @@ enum class DeployOutcome {
   kUndone,
 };
 
+// Sends a request through the leader. After the loss of the leader, it calls `pause` and repeats the request.
+Task<Result<>> send_with_retries(SimWorld& world, Operator::Request request,
+                                 std::function<Task<Result<>>()> pause);
+
 class StackClient {
  public:
   // Starts at once. Without a file, it returns to the default target of a rollback.

@@ -1,0 +1,217 @@
+#include "swarm/stacks/home_judge.h"
+
+#include "swarm/stacks/stack_cluster_test.h"
+
+namespace panal::test {
+
+namespace {
+
+// A deployment whose only step has converged the service "web".
+struct JudgedHome {
+  JudgedHome() {
+    history.home = ProjectHome{"node", "machine", "server"};
+    history.home_releases.push_back({.release = {.services = {{.name = "web"}}}});
+    deployment.started = now - 10s;
+    deployment.plan.home.emplace();
+    deployment.home.prior.emplace();
+    deployment.home.runs.push_back({.services = {"web"}, .ended = now - 5s});
+    container.facts.id = "1";
+    container.facts.service = "web";
+  }
+
+  HomeService& service() { return history.home_releases.back().release.services.front(); }
+  HomeRun& run() { return deployment.home.runs.back(); }
+  void set(ContainerStatus status, std::optional<Duration> uptime = {}) {
+    container.facts.status = status;
+    container.is_up = uptime.has_value();
+    container.uptime = uptime.value_or(0s).count();
+  }
+  HomeProgress observe() const {
+    stacks::HomeResponse response{.containers = others};
+    response.containers.push_back(container);
+    return stacks::observe_home(history, deployment, response, now);
+  }
+  HomeState state() const { return observe().verdicts.at("web").state; }
+
+  WallTime now{1000h};
+  StackHistory history;
+  StackDeployment deployment;
+  stacks::HomeContainer container;
+  std::vector<stacks::HomeContainer> others;
+};
+
+}  // namespace
+
+TEST_CASE("home judge: the status of a container decides its verdict") {
+  using enum ContainerStatus;
+  struct Row {
+    ContainerStatus status;
+    std::optional<Duration> uptime;
+    HomeState state;
+  };
+  const Row rows[] = {{kNotStarted, {}, HomeState::kFailed},  {kExited, {}, HomeState::kFinished},
+                      {kStopped, {}, HomeState::kFailed},     {kStopped, 9s, HomeState::kStarting},
+                      {kPaused, 9s, HomeState::kFailed},      {kUnhealthy, 9s, HomeState::kFailed},
+                      {kRestarting, {}, HomeState::kWaiting}, {kRestarting, 9s, HomeState::kWaiting},
+                      {kStarting, 9s, HomeState::kStarting},  {kRunning, 4s, HomeState::kMonitor},
+                      {kRunning, 5s, HomeState::kServing}};
+  for (const Row& row : rows) {
+    JudgedHome home;
+    home.set(row.status, row.uptime);
+    CAPTURE(static_cast<int>(row.status));
+    CHECK(home.state() == row.state);
+  }
+}
+
+TEST_CASE("home judge: an exit is a failure unless a one-time command has succeeded") {
+  JudgedHome home;
+  home.set(ContainerStatus::kExited);
+  (*home.deployment.home.prior)["web"].condition = PriorService::Condition::kRunning;
+  CHECK(home.state() == HomeState::kFailed);
+  home.history.home_releases.back().one_time = {"web"};
+  CHECK(home.state() == HomeState::kFinished);
+  home.container.facts.exit_code = 137;
+  home.container.facts.is_out_of_memory = true;
+  CHECK(home.observe().verdicts.at("web").status == "its container has exited with code 137 (out of memory)");
+
+  home.run().action = HomeAction::kRestore;
+  CHECK(home.observe().verdicts.at("web").status == "not run again");
+}
+
+TEST_CASE("home judge: a service that another one waits for is a job while it runs") {
+  JudgedHome home;
+  home.service().must_complete = true;
+  home.set(ContainerStatus::kRunning, 1h);
+  CHECK(home.state() == HomeState::kJob);
+  home.run().ended = {};
+  CHECK(home.state() == HomeState::kJob);
+}
+
+TEST_CASE("home judge: a container may restart while another one is starting") {
+  JudgedHome home;
+  home.container.restarts = 2;
+  home.set(ContainerStatus::kRunning, 1s);
+  CHECK(home.state() == HomeState::kWaiting);
+  home.set(ContainerStatus::kRestarting);
+  CHECK(home.state() == HomeState::kWaiting);
+  home.container.restarts = 3;
+  CHECK(home.state() == HomeState::kFailed);
+
+  stacks::HomeContainer& database = home.others.emplace_back();
+  database.facts.service = "db";
+  database.facts.status = ContainerStatus::kStarting;
+  database.is_up = database.has_health_check = true;
+  CHECK(home.state() == HomeState::kWaiting);
+  SUBCASE("that one becomes healthy") { database.facts.status = ContainerStatus::kRunning; }
+  SUBCASE("the grace period ends") { home.now += stacks::kHomeRestartGrace; }
+  CHECK(home.state() == HomeState::kFailed);
+}
+
+TEST_CASE("home judge: a running container needs its network and the ports that were served") {
+  JudgedHome home;
+  home.set(ContainerStatus::kRunning, 9s);
+  home.container.facts.published_ports = {80};
+  home.container.facts.listeners.emplace();
+  CHECK(home.state() == HomeState::kServing);
+  (*home.deployment.home.prior)["web"].ports = {80};
+  CHECK(home.state() == HomeState::kWaiting);
+  home.container.facts.listeners->uptime = Uptime::kLong;
+  CHECK(home.state() == HomeState::kFailed);
+  home.container.facts.listeners->reachable = {80};
+  CHECK(home.state() == HomeState::kServing);
+  home.container.facts.network_loss = NetworkLoss::kRestarted;
+  CHECK(home.state() == HomeState::kFailed);
+}
+
+TEST_CASE("home judge: the worst container decides, and only after the run") {
+  JudgedHome home;
+  home.set(ContainerStatus::kRunning, 9s);
+  home.service().replicas = 2;
+  CHECK(home.observe().verdicts.at("web").status == "its container is missing");
+  home.others = {home.container};
+  CHECK(home.state() == HomeState::kServing);
+  home.set(ContainerStatus::kUnhealthy, 9s);
+  CHECK(home.state() == HomeState::kFailed);
+
+  SUBCASE("the containers may be those of the previous release") {
+    home.run().ended = {};
+    CHECK(home.state() == HomeState::kWaiting);
+  }
+  SUBCASE("the service was stopped on purpose") {
+    home.service().replicas = 0;
+    CHECK(home.state() == HomeState::kServing);
+  }
+}
+
+TEST_CASE("home judge: a home that does not respond loses its verdicts, but not its failures") {
+  JudgedHome home;
+  home.deployment.home.verdicts = {{"db", {HomeState::kFailed}}, {"web", {HomeState::kServing}}};
+  const HomeProgress progress =
+      stacks::observe_home(home.history, home.deployment, fail(Code::kTimeout, "timeout"), home.now);
+  CHECK(progress.verdicts.at("db").state == HomeState::kFailed);
+  CHECK(progress.verdicts.at("web").status == "node server does not respond");
+}
+
+TEST_CASE("home judge: the first response records how the services were doing") {
+  using Condition = PriorService::Condition;
+  JudgedHome home;
+  home.deployment.home = {};
+  const auto condition = [&home] { return home.observe().prior->at("web").condition; };
+  home.set(ContainerStatus::kStopped);
+  CHECK(condition() == Condition::kStopped);
+  home.set(ContainerStatus::kRunning, 9s);
+  CHECK(condition() == Condition::kRunning);
+  home.set(ContainerStatus::kRestarting);
+  CHECK(condition() == Condition::kDown);
+  home.set(ContainerStatus::kExited);
+  CHECK(condition() == Condition::kFinished);
+  home.container.facts.exit_code = 1;
+  CHECK(condition() == Condition::kDown);
+}
+
+TEST_CASE("home: a machine that has joined again is still the home") {
+  Store store;
+  const auto add_node = [&store](const std::string& id, const std::string& hostname, int hour) -> Node& {
+    Node& node = store.nodes[id];
+    node.meta.id = id;
+    node.meta.created = WallTime(std::chrono::hours(hour));
+    node.description.machine_id = "machine";
+    node.description.hostname = hostname;
+    node.state = NodeState::kReady;
+    return node;
+  };
+  Node& first = add_node("first", "server", 2);
+  ProjectHome home = stacks::make_project_home(first);
+  const auto find = [&] {
+    const Node* node = stacks::find_home_node(store, home);
+    return node ? node->meta.id : std::string();
+  };
+  Node& second = add_node("second", "renamed", 3);
+  CHECK(find() == "first");
+  first.state = NodeState::kDown;
+  CHECK(find() == "second");
+
+  SUBCASE("the former node was removed") {
+    store.nodes.erase("first");
+    CHECK(find() == "second");
+    second.state = NodeState::kDown;
+    CHECK(find().empty());
+  }
+  SUBCASE("a clone that has joined earlier is no successor") {
+    second.meta.created = WallTime(1h);
+    CHECK(find() == "first");
+  }
+  SUBCASE("of several clones, only the one with the host name is") {
+    Node& third = add_node("third", "other", 4);
+    CHECK(find() == "first");
+    third.description.hostname = "server";
+    CHECK(find() == "third");
+  }
+  SUBCASE("a machine without an ID has no successor") {
+    home.machine_id.clear();
+    second.description.machine_id.clear();
+    CHECK(find() == "first");
+  }
+}
+
+}  // namespace panal::test

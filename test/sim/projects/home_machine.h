@@ -1,0 +1,67 @@
+// The Compose containers of a simulated machine, and the client that converges them by the rules of
+// src/cli/home/converge.cc. The containers outlive the daemon, whereas the client does not.
+#pragma once
+#include "node/home_server.h"
+#include "sim/projects/project_file.h"
+#include "sim/world.h"
+
+namespace panal::project_sim {
+
+struct ComposeContainer {
+  std::string id, service, image;
+  bool has_restart_policy = false;
+  ContainerStatus status = ContainerStatus::kStopped;
+  bool is_up = false;
+  int exit_code = 0;
+  uint64_t restarts = 0, run_id = 0;
+  MonoTime started = {};
+
+  bool has_finished() const { return status == ContainerStatus::kExited && exit_code == 0; }
+};
+
+class HomeMachine {
+ public:
+  HomeMachine(sim::SimLoop& world, sim::Random random) : world_(world), random_(random) {}
+
+  // These three report what the client does for an order.
+  std::function<void(const stacks::HomeOrder&)> on_order;
+  std::function<void(const stacks::HomeOrder&, const ComposeContainer&)> on_start, on_removal;
+  std::function<void(const ComposeContainer&)> on_finished;
+
+  // Returns null if the service has no container.
+  const ComposeContainer* find(const std::string& service) const;
+  const std::map<std::string, ComposeContainer>& containers() const { return containers_; }
+  bool is_client_running() const { return running_clients_ > 0; }
+
+  // Like `compose up -d SERVICE`.
+  void run_by_hand(const std::string& service, const std::string& image);
+  void lose_power();
+  // Applies the restart policies after a power loss.
+  void boot();
+
+  // Gives a process the production HomeServer.
+  std::unique_ptr<sim::ProcessAddon> make_daemon(sim::Process& process);
+
+ private:
+  class Client;
+  class Daemon;
+  ComposeContainer& create(const std::string& service, const std::string& image);
+  void launch(ComposeContainer& container);
+  void exit(ComposeContainer& container, int code);
+  // The function is not called if that run of the container has ended.
+  void call_after(const ComposeContainer& container, Duration delay,
+                  std::function<void(ComposeContainer&)> function);
+  std::vector<stacks::HomeContainer> observe() const;
+
+  sim::SimLoop& world_;
+  sim::Random random_;
+  std::map<std::string, ComposeContainer> containers_;  // by service
+  uint64_t last_id_ = 0;
+  char data_format_ = '0';  // of the database
+  int running_clients_ = 0;
+  // The client's ledger.
+  std::string deployment_;
+  MonoTime deployment_begun_;
+};
+
+}  // namespace panal::project_sim
