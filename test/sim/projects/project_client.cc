@@ -86,7 +86,7 @@ std::optional<HomeRelease> ProjectClient::capture_present(const StackHistory& hi
   const RecordedHome* current = history.has_services() ? history.current_home() : nullptr;
   ProjectFile running;
   for (const auto& [service, container] : home_.machine.containers())
-    if (command.file.is_at_home(service) || (current && current->release.find(service)))
+    if (command.file.services.contains(service) || (current && current->release.find(service)))
       running.services[service] = {container.image};
   HomeRelease present = make_home_release(running);
   if (current ? present.services == current->release.services : present.services.empty()) return std::nullopt;

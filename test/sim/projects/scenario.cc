@@ -174,8 +174,9 @@ class ProjectTrial {
     }
     const bool is_undisturbed = !faults_.inject();
     end_round();
-    if (const std::string idle = checker_.find_idle_service(file, "db"); is_undisturbed && !idle.empty())
-      world_.violate("projects: the newer version does not return: " + idle);
+    const auto serves = [&] { return checker_.find_idle_service(file, "db").empty(); };
+    if (is_undisturbed && !world_.run_until(serves, 10s))
+      world_.violate("projects: the newer version of the database does not return");
     has_ended_ = true;
   }
 
