@@ -1,5 +1,7 @@
 #include "manager/home_poller.h"
 
+#include "swarm/stacks/deployment.h"
+
 namespace panal {
 
 static constexpr Duration kHomeCallTimeout = 5s, kHomePollInterval = 150ms, kHomeRetryDelay = 1s;
@@ -38,9 +40,15 @@ Task<void> HomePoller::run(std::shared_ptr<Poll> poll) {
     const auto found = polls_.find(poll->request.project);
     return found != polls_.end() && found->second == poll;
   };
+  // A home that has restarted would take the order of a deployment that has ended.
+  const auto is_needed = [&] {
+    const StackDeployment* active = stacks::find_active_deployment(deps_.store, poll->request.project);
+    return active && stacks::name_open_run(*active) == poll->request.run &&
+           deps_.loop.now() - poll->last_use <= kUnusedPollTimeout;
+  };
   co_await deps_.loop.yield();
   while (is_current() && !deps_.stop.is_cancelled()) {
-    if (deps_.loop.now() - poll->last_use > kUnusedPollTimeout) {
+    if (!is_needed()) {
       polls_.erase(poll->request.project);
       break;
     }

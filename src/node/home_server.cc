@@ -3,8 +3,7 @@
 namespace panal {
 
 static constexpr Duration kHomeResponseDelay = 200ms;
-// A leader that has lost its term notices that sooner. A restored swarm starts again with lower indexes.
-static constexpr Duration kStaleLeaderTime = 1min;
+static constexpr Duration kStaleLeaderTime = 1min, kRepeatedOrderTime = 10s;
 // An order outlasts the loss of the quorum, because its end leaves the project in a better state than its
 // middle.
 static constexpr Duration kAbandonedOrderTimeout = 1h;
@@ -18,14 +17,21 @@ void HomeServer::stop() {
   for (const auto& [project, run] : runs_) run->cancel->cancel();
 }
 
+// A restored swarm starts again with lower indexes, and keeps repeating its order. A former leader that wakes
+// up may send one at any time, but soon notices that it has lost its term.
+bool HomeServer::Run::yields(MonoTime now) {
+  if (now - last_request < kStaleLeaderTime) return false;
+  if (!first_refusal) first_refusal = now;
+  return now - *first_refusal >= kRepeatedOrderTime;
+}
+
 Result<> HomeServer::accept(stacks::HomeRequest request) {
   const MonoTime now = deps_.loop.now();
   std::erase_if(runs_, [now](const auto& entry) {
     return entry.second->result && now - entry.second->last_request > kAbandonedOrderTimeout;
   });
   std::shared_ptr<Run>& last = runs_[request.project];
-  if (last && last->swarm_id == request.swarm_id && last->index > request.index &&
-      now - last->last_request < kStaleLeaderTime)
+  if (last && last->swarm_id == request.swarm_id && last->index > request.index && !last->yields(now))
     return fail(Code::kConflict, "the node has received a later order");
   const auto run = std::make_shared<Run>(request.run, request.swarm_id, request.index, now);
   std::shared_ptr<Run> previous = std::exchange(last, run);

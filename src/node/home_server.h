@@ -35,6 +35,10 @@ class HomeServer {
     std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
     std::optional<stacks::HomeResult> result = {};
     Event ended = {};
+    std::optional<MonoTime> first_refusal = {};
+
+    // Call it for an order with a lower index. Returns whether that may replace this run.
+    bool yields(MonoTime now);
   };
 
   Task<Result<std::string>> on_request(Peer peer, std::string text);

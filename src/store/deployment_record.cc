@@ -120,6 +120,9 @@ void advance_deployment(StackHistory& history, const Command& command) {
     return record_result(deployment, transition);
   }
   if (transition.state < deployment.state) return;
+  if (transition.state == kFailed &&
+      interrupt_home_prune(deployment, transition.failure.message, command.time))
+    return;
 
   if (deployment.has_plan() && deployment.state == kSending) deployment.plan = transition.plan;
   if (transition.undo) {

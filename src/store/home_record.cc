@@ -23,7 +23,8 @@ void record_project_start(StackHistory& history, const ProjectStart& start, Wall
 std::optional<RecordedHome> find_ordered_release(const StackHistory& history, const Command& command) {
   const DeploymentTransition& transition = *command.transition;
   const StackDeployment* deployment = history.active_deployment();
-  if (!deployment || deployment->id != transition.id || !deployment->plan.home || !transition.home ||
+  if (!deployment || deployment->id != transition.id || transition.state < deployment->state ||
+      !deployment->plan.home || !transition.home ||
       transition.home->runs.size() <= deployment->home.runs.size())
     return std::nullopt;
 
@@ -76,6 +77,15 @@ void record_home_progress(StackHistory& history, HomeProgress progress) {
         set_one_time(history.home_releases.back(), name, true);
   if (!progress.runs.empty()) deployment.plan.home->release.reset();
   deployment.home = std::move(progress);
+}
+
+bool interrupt_home_prune(StackDeployment& deployment, const std::string& reason, WallTime time) {
+  if (!deployment.home.find_run(HomeAction::kPrune)) return false;
+  if (deployment.home.open_run()) {
+    deployment.home.runs.back().ended = time;
+    deployment.home.runs.back().error = reason;
+  }
+  return true;
 }
 
 void conclude_home_progress(StackHistory& history, StackDeployment& deployment) {

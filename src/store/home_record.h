@@ -19,5 +19,8 @@ void set_home_release(StackHistory& history, RecordedHome recorded);
 void record_home_progress(StackHistory& history, HomeProgress progress);
 // Keeps what later deployments need to know, and drops the rest.
 void conclude_home_progress(StackHistory& history, StackDeployment& deployment);
+// Returns false unless the deployment has begun to prune. It has then succeeded and cannot be undone, so a
+// failure only ends the wait for the home.
+bool interrupt_home_prune(StackDeployment& deployment, const std::string& reason, WallTime time);
 
 }  // namespace panal

@@ -32,7 +32,9 @@ HomeRequest make_removal_request(const Store& store, const StackHistory& history
 
 Result<Command> forget_home(const control::Context& context, const std::string& stack,
                             const std::string& last_deployment) {
-  (void)last_deployment;
+  const auto history = context.store.stacks.find(stack);
+  if (history != context.store.stacks.end() && history->second.last_deployment_id() != last_deployment)
+    return fail(Code::kConflict, "a deployment of project " + stack + " has begun during its removal");
   return make_home_change(context, {stack, HomeChange::Action::kForget});
 }
 

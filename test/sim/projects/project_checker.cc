@@ -201,7 +201,8 @@ void ProjectChecker::judge(ProjectSubmission& submission) {
       return text.contains("only stopped");
     });
     previous = std::exchange(working, command.file);
-    if (previous && (previous->services.empty() || previous->describe() == working->describe())) previous.reset();
+    if (previous && (previous->services.empty() || previous->describe() == working->describe()))
+      previous.reset();
   } else if (submission.result == kRestored) {
     if (working) check_release("false restoration", *working);
   } else {
