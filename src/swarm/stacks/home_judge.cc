@@ -174,12 +174,19 @@ class HomeObserver {
 }  // namespace
 
 HomeProgress observe_home(const StackHistory& history, const StackDeployment& deployment,
-                          const Result<HomeResponse>& response, WallTime now) {
-  if (response) return HomeObserver(history, deployment, *response, now).observe();
+                          const HomeResponse& response, WallTime now) {
+  return HomeObserver(history, deployment, response, now).observe();
+}
+
+HomeProgress observe_silent_home(const StackHistory& history, const StackDeployment& deployment,
+                                 HomeSilence silence) {
   HomeProgress progress = deployment.home;
-  for (auto& [name, verdict] : progress.verdicts)
-    if (verdict.state != HomeState::kFailed)
-      verdict = {HomeState::kWaiting, "node " + history.home->hostname + " does not respond"};
+  for (auto& [name, verdict] : progress.verdicts) {
+    const bool may_still_run = verdict.state == HomeState::kJob && silence == HomeSilence::kTransient;
+    if (verdict.state == HomeState::kFailed || may_still_run) continue;
+    verdict.state = HomeState::kWaiting;
+    verdict.status = "node " + history.home->hostname + " does not respond";
+  }
   return progress;
 }
 

@@ -9,9 +9,14 @@ namespace panal::stacks {
 // A container may restart for this long while another one that it needs is starting.
 constexpr Duration kHomeRestartGrace = std::chrono::minutes(1);
 
-// Returns the deployment's progress after the response, which is an error if the home has given none.
+// Returns the deployment's progress after the response.
 HomeProgress observe_home(const StackHistory& history, const StackDeployment& deployment,
-                          const Result<HomeResponse>& response, WallTime now);
+                          const HomeResponse& response, WallTime now);
+// As in the swarm, a job counts as running until its node is down, so that an undo does not interrupt it.
+enum class HomeSilence { kTransient, kLasting };
+// Returns the progress after a poll has failed.
+HomeProgress observe_silent_home(const StackHistory& history, const StackDeployment& deployment,
+                                 HomeSilence silence);
 // Ends the open run, and fails all services.
 HomeProgress give_up_on_home(const StackDeployment& deployment, const std::string& reason, WallTime now);
 

@@ -143,13 +143,18 @@ TEST_CASE("home judge: the worst container decides, and only after the run") {
   }
 }
 
-TEST_CASE("home judge: a home that does not respond loses its verdicts, but not its failures") {
+TEST_CASE("home judge: a silent home keeps its failures, and its jobs until the node is down") {
   JudgedHome home;
-  home.deployment.home.verdicts = {{"db", {HomeState::kFailed}}, {"web", {HomeState::kServing}}};
-  const HomeProgress progress =
-      stacks::observe_home(home.history, home.deployment, fail(Code::kTimeout, "timeout"), home.now);
-  CHECK(progress.verdicts.at("db").state == HomeState::kFailed);
-  CHECK(progress.verdicts.at("web").status == "node server does not respond");
+  home.deployment.home.verdicts = {
+      {"db", {HomeState::kFailed}}, {"job", {HomeState::kJob}}, {"web", {HomeState::kServing, "", {"1"}}}};
+  auto verdicts =
+      stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kTransient).verdicts;
+  CHECK(verdicts.at("db").state == HomeState::kFailed);
+  CHECK(verdicts.at("job").state == HomeState::kJob);
+  CHECK(verdicts.at("web") == HomeVerdict{HomeState::kWaiting, "node server does not respond", {"1"}});
+  verdicts =
+      stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kLasting).verdicts;
+  CHECK(verdicts.at("job").state == HomeState::kWaiting);
 }
 
 TEST_CASE("home judge: the first response records how the services were doing") {

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "model/cluster_state.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/home_judge.h"
 
@@ -30,7 +31,11 @@ std::optional<Command> HomeTurn::observe() {
   if (!response) return Command();
   if (!*response) error_ = response->error();
 
-  HomeProgress progress = observe_home(history, deployment_, *response, input_.context.now);
+  const bool is_lost = !node || !is_node_serving(*node) || (error_ && error_->code == Code::kForbidden);
+  HomeProgress progress =
+      *response ? observe_home(history, deployment_, **response, input_.context.now)
+                : observe_silent_home(history, deployment_,
+                                      is_lost ? HomeSilence::kLasting : HomeSilence::kTransient);
   if (progress == deployment_.home) return std::nullopt;
   const bool has_run_ended = deployment_.home.open_run() && !progress.open_run();
   const bool is_restored = has_run_ended && progress.runs.back().action == HomeAction::kRestore;

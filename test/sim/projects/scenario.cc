@@ -222,6 +222,8 @@ class ProjectTrial {
       checker_.allow_outage();
     }
     note(phase.empty() ? "stack rm" : "stack rm during " + phase);
+    // A manager may still have a connection from before a power loss.
+    if (home_.node.boots > 1) checker_.allow_outage();
     checker_.submit({.kind = Kind::kRemove}, {});
     if (random_.chance(0.3)) faults_.restart_home_after_order();
     end_round();
