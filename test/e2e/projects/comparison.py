@@ -43,6 +43,11 @@ def tag_images(host: lab.Host, project: str, versions: dict[str, int]) -> None:
         host.api("POST", f"/images/{IMAGE}:{version}/tag?repo={REPOSITORY}/{project}-{service}&tag=latest").expect()
 
 
+def joined_namespaces(details: dict) -> tuple[str, set[str]]:
+    modes = (details["HostConfig"][key] for key in ("NetworkMode", "PidMode", "IpcMode"))
+    return details["Config"]["Labels"]["com.docker.compose.config-hash"], {mode for mode in modes if mode.startswith("container:")}
+
+
 class Reference:
     def __init__(self, host: lab.Host, project: str) -> None:
         self.host, self.project = host, project
@@ -89,6 +94,7 @@ class Comparison:
 
         self.current: Release | None = None
         self.revisions: dict[str, Release] = {}
+        self.adopted_namespaces: dict[str, set[str]] = {}  # by the hash of the container that joins them
         self.history = ["from a Git checkout to a worker" if self.is_remote else "at home", self.generator.release.files()["compose.yaml"]]
         self.output = ""
 
@@ -131,6 +137,7 @@ class Comparison:
         tag_images(self.home, self.project, release.images)
         self.command(self.at_home, "compose", "up", "-d")
         self.expect(release)
+        self.adopted_namespaces = dict(map(joined_namespaces, self.observer.containers.values()))
 
     def deploy(self, pulls: bool) -> None:
         release = self.snapshot(pulls)
@@ -213,13 +220,18 @@ class Comparison:
         self.current = release
         self.compare(direction)
 
+    def has_outdated_hash(self) -> bool:
+        """Compose's hash covers the ID of a namespace's owner. A restored copy of an adopted container has the earlier one, so it is replaced once more."""
+        return any(self.adopted_namespaces.get(digest, modes) != modes for digest, modes in map(joined_namespaces, self.observer.containers.values()))
+
     def compare(self, direction: Direction) -> None:
+        may_replace_more = direction == Direction.UNDO or self.has_outdated_hash()
         expected, actual = self.reference.observer.observe(), self.observer.observe()
         if direction != Direction.FORWARD:  # Going back creates a job but does not run it, because it may be a migration.
             expected |= {f"{name}/state": "created" for name, details in self.observer.containers.items()
                          if is_job(details) and details["State"]["Status"] == "created"}
         keys = expected.keys() | actual.keys()
-        if direction == Direction.UNDO:  # The failed release has replaced or restarted containers.
+        if may_replace_more:  # Before an undo, the failed release has replaced or restarted containers.
             keys = {key for key in keys if not key.endswith("/change")}
 
         differing = sorted(key for key in keys if expected.get(key) != actual.get(key))
