@@ -141,6 +141,7 @@ class Comparison:
 
     def deploy(self, pulls: bool) -> None:
         release = self.snapshot(pulls)
+        self.stop_services_before_a_new_job(release)
         self.send(release, *(["--pull"] if pulls else []))
         self.expect(release)
         self.record_revision(release)
@@ -183,6 +184,13 @@ class Comparison:
         kept = self.current.images if self.current and not pulls else {}
         release.images = {service: kept.get(service, version) for service, version in release.tagged_images().items()}
         return release
+
+    def stop_services_before_a_new_job(self, release: Release) -> None:
+        """A deployment fails if a new service exits while it removes a running one, because that may be a broken rename."""
+        if self.current and release.name_of("job") in release.images.keys() - self.current.images.keys():
+            for name, details in self.observer.containers.items():
+                if service_of(details) not in release.images:
+                    self.home.api("POST", f"/containers/{name}/stop")
 
     def send(self, release: Release, *flags: str, code: int = 0) -> None:
         write(self.source, release)
