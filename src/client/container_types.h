@@ -73,6 +73,7 @@ struct ContainerDetails {
   std::vector<ContainerMount> mounts;
   std::map<std::string, std::vector<PortBinding>> ports;  // by container port, such as "80/tcp"
   std::string health_output = {};                         // of the latest health check
+  int64_t pid = 0;
 
   static ContainerDetails decode(const Json& json);
 };

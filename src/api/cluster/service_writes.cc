@@ -34,13 +34,24 @@ Result<std::string> normalize_registry_auth(const std::string& encoded) {
 static bool daemon_resolves_digest(const SwarmWriter& writer) { return writer.api_minor_version() < 30; }
 
 // Warns of the service's ingress ports that a process or a container already uses on this node.
-static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& spec) {
+static std::vector<std::string> port_warnings(ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
+  const MeshPorts::FindContainer find_owner = port_owner_finder(deps.containers.records());
+  // A project's deployment stops the container that a service replaces.
+  const auto history = store.stacks.find(stack_of(spec.labels));
+  const auto is_replaced = [&](const MeshPorts::Key& key) {
+    if (history == store.stacks.end() || !history->second.home) return false;
+    const auto owner = deps.containers.records().find(find_owner(key));
+    if (!owner) return false;
+    const auto& labels = (*owner)->record.config.labels;
+    const auto project = labels.find("com.docker.compose.project");
+    return project != labels.end() && project->second == history->first;
+  };
   std::set<MeshPorts::Key> ports;
   for (const auto& port : spec.ports)
     if (port.mode == PublishMode::kIngress && port.published != 0)
       ports.emplace(port.protocol, port.published);
-  return deps.networks.mesh_ports().warnings_for(ports, spec.name,
-                                                 port_owner_finder(deps.containers.records()));
+  std::erase_if(ports, is_replaced);
+  return deps.networks.mesh_ports().warnings_for(ports, spec.name, find_owner);
 }
 
 // Warns if an update opens a loopback port, as `docker stack deploy` does, which drops host addresses.
@@ -65,7 +76,7 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store,
   for (auto& warning : local_volume_warnings(store, spec)) warnings.push_back(std::move(warning));
   warnings.push_back(start_first_warning(store, spec, deps.volumes.all()));
   warnings.push_back(control::replica_warning(store, spec));
-  for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
+  for (auto& warning : port_warnings(deps, store, spec)) warnings.push_back(std::move(warning));
   return warnings;
 }
 

@@ -9,6 +9,7 @@
 #include "cli/deploy/home_session.h"
 #include "cli/deploy/report.h"
 #include "cli/deploy/swarm_part.h"
+#include "cli/deploy/upload.h"
 #include "cli/home/disk_files.h"
 #include "cli/home/prepare.h"
 #include "cli/stack/revisions.h"
@@ -169,6 +170,7 @@ class ProjectDeployer {
 
   Result<> prepare() {
     TRYV(read_swarm_state());
+    describe_checkout(session_->request());
     TRY(preparation_, session_->prepare());
     TRY(content_, decode_json<compose::ReleaseContent>(preparation_.release.content));
     for (const std::string& name : preparation_.missing_networks)
@@ -205,7 +207,8 @@ class ProjectDeployer {
 
   std::string describe_move() const {
     return fmt::format(
-        "The containers on {} are removed before those on {} start, and no undo brings them back.",
+        "The containers on {} are removed before those on {} start, and no undo brings them back. "
+        "Anonymous volumes stay behind.",
         info_.home->hostname, node_name_);
   }
 

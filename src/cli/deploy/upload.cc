@@ -41,6 +41,22 @@ static std::string name_repository(const std::string& root) {
   return url.substr(url.find_last_of("/:") + 1);
 }
 
+void describe_checkout(home::PrepareRequest& request) {
+  const std::string root = home::find_repository_root(request.directory);
+  if (root.empty()) return;
+  const std::vector<std::string> head = split(
+      trim(run_git(root, {"rev-parse", "--is-shallow-repository", "HEAD"}, /*is_quiet=*/true).value_or("")),
+      '\n');
+  if (head.size() != 2) return;
+  request.commit = head[1];
+  const std::string current =
+      decode_json<compose::ReleaseOrigin>(request.current.origin).value_or(compose::ReleaseOrigin()).commit;
+  // A shallow clone, as in a pipeline, does not know its ancestors.
+  request.lacks_current_commit =
+      head[0] == "false" && !current.empty() && current != request.commit &&
+      !run_git(root, {"merge-base", "--is-ancestor", "--end-of-options", current, "HEAD"}, /*is_quiet=*/true);
+}
+
 Result<> LocalCopy::add_file(const std::string& path) {
   if (upload_.versions.size() >= home::kMaxSentFiles)
     return fail(Code::kTooLarge, fmt::format("{} has more than {} files{}", root_, home::kMaxSentFiles,
@@ -67,12 +83,10 @@ Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location)
   upload_.repository = name_repository(root_);
   upload_.subdirectory = clean_path(location.dir.substr(root_.size()));
   // A repository without a commit has neither of these.
-  const std::vector<std::string> head =
-      split(trim(run_git(root_, {"log", "-1", "--format=%h %ct"}, /*is_quiet=*/true).value_or("")), ' ');
+  const std::string committed = run_git(root_, {"log", "-1", "--format=%ct"}, /*is_quiet=*/true).value_or("");
   const std::string edited =
       run_git(root_, {"diff", "-z", "--name-only", "HEAD"}, /*is_quiet=*/true).value_or(listed);
-  if (head.size() == 2)
-    upload_.origin = {upload_.origin.copy + " at commit " + head[0], parse_int(head[1]).value_or(0)};
+  upload_.origin.time = parse_int(trim(committed)).value_or(0);
   for (const std::string& path : split(edited, '\0'))
     if (!path.empty())
       upload_.origin.time = std::max(upload_.origin.time, home::read_modification_time(root_ + "/" + path));

@@ -4,6 +4,9 @@
 
 namespace panal::deploy {
 
+// Fills in the request's commit, and compares it with that of the current release.
+void describe_checkout(home::PrepareRequest& request);
+
 class LocalCopy {
  public:
   // It has the files that Git tracks, or without Git all those in the project's directory.

@@ -1,8 +1,11 @@
 #include "cli/home/changes.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <ranges>
 
+#include "base/path.h"
 #include "cli/compose/operations/converger.h"
 #include "cli/format/values.h"
 #include "cli/home/capture.h"
@@ -86,6 +89,22 @@ class ContainerComparison {
                                });
   }
 
+  // An editor or `git pull` replaces a file, whereas a mount keeps the one that it has started with.
+  void warn_about_replaced_files(const compose::ProjectContainer& container) {
+    if (!container.is_running() || container.mounts.empty()) return;
+    const std::string table =
+        read_file(fmt::format("/proc/{}/mountinfo", survey_.details.at(container.id).pid), 1 << 20)
+            .value_or("");
+    for (const std::string& line : split(table, '\n'))
+      if (const std::vector<std::string> columns = split(line, ' ');
+          columns.size() > 4 && columns[3].ends_with("//deleted"))
+        if (const auto mount = container.mounts.find(columns[4]);
+            mount != container.mounts.end() && is_within(mount->second, candidate_.content.root))
+          out_.warnings.push_back(
+              fmt::format("the container {0} still has an earlier version of {1}: run \"panal restart {0}\"",
+                          container.name, mount->second));
+  }
+
   void describe_change(const HomeService& service) {
     const compose::ContainerChanges& changes = planned_.at(service.name);
     ContainerChange change{.service = service.name};
@@ -103,6 +122,7 @@ class ContainerComparison {
     } else if (!changes.keep.empty() && lacks_overlay(changes.keep.front())) {
       change.action = ContainerAction::kConnect;
     } else {
+      for (const compose::ProjectContainer& container : changes.keep) warn_about_replaced_files(container);
       return;
     }
     out_.changes.push_back(std::move(change));
@@ -172,6 +192,9 @@ class ContainerComparison {
           service.monitor = same->monitor;
           if (!differing.contains(service.name)) service.fingerprint = same->fingerprint;
         }
+    }
+    if (!current_) {
+      TRY(content, compose::relocate(content, survey_.former_directory, survey_.directory));
     }
     present.content = encode_json(content);
     out_.present = std::move(present);

@@ -80,6 +80,9 @@ class OrderRunner {
     project_.name = order_.project;
     if (order_.release.content.empty()) return {};
     TRY(content_, decode_json<compose::ReleaseContent>(order_.release.content));
+    // A revision must find its data where the project is now.
+    TRY(const DirectoryClaim claim, store_.read_claim());
+    TRY(content_, compose::relocate(content_, content_.directory, claim.directory));
     TRY(origin_, decode_json<compose::ReleaseOrigin>(order_.release.origin));
     TRY(project_, compose::load_recorded_project(content_.inputs));
     return {};
@@ -140,8 +143,10 @@ class OrderRunner {
     return finish_file_update(store_, ledger_);
   }
 
-  Result<> stop_stale_containers() {
-    if (ledger_.stale_containers.empty()) return {};
+  // Returns their services.
+  Result<ServiceNames> stop_stale_containers() {
+    ServiceNames services;
+    if (ledger_.stale_containers.empty()) return services;
     TRY(const auto all, compose::list_project_containers(ctx_, project_.name));
     std::vector<ProjectContainer> stale;
     for (const std::string& id : std::exchange(ledger_.stale_containers, {})) {
@@ -160,7 +165,9 @@ class OrderRunner {
               std::ranges::count(stale, container.id, &ProjectContainer::id) == 0)
             stale.push_back(container);
     TRYV(compose::stop_dependents_first(ctx_, project_, stale, {}));
-    return store_.write_ledger(ledger_);
+    TRYV(store_.write_ledger(ledger_));
+    for (const ProjectContainer& container : stale) services.push_back(container.service);
+    return services;
   }
 
   // ---- Obsolete services
@@ -192,20 +199,31 @@ class OrderRunner {
 
   // ---- The release
 
+  Result<> create(const ServiceNames& services, compose::RecreatePolicy policy) const {
+    compose::UpOptions options{
+        .services = services, .include_dependencies = false, .recreate = policy, .is_deployment = true};
+    for (const HomeService& service : order_.release.services)
+      options.images.pinned[service.name] = service.image_id;
+    TRYV(compose::Converger(ctx_, compose::make_home_part(project_), std::move(options)).create_resources());
+    return join_overlays();
+  }
+
   Result<> converge() {
     if (order_.services.empty()) return {};
-    if (content_.containers) {
-      TRYV(restore_containers(ctx_, project_, content_, order_.services));
-    } else {
-      compose::UpOptions options{
-          .services = order_.services, .include_dependencies = false, .is_deployment = true};
-      for (const HomeService& service : order_.release.services)
-        options.images.pinned[service.name] = service.image_id;
-      TRYV(
-          compose::Converger(ctx_, compose::make_home_part(project_), std::move(options)).create_resources());
-      TRYV(join_overlays());
-    }
-    TRYV(stop_stale_containers());
+    TRYV(content_.containers ? restore_containers(ctx_, project_, content_, order_.services)
+                             : create(order_.services, compose::RecreatePolicy::kIfChanged));
+    TRY(const ServiceNames restarted, stop_stale_containers());
+    Result<> started = start(order_.services);
+    if (started || restarted.empty() || content_.containers) return started;
+    // A container keeps its mount points, so it cannot start once a file has replaced a directory.
+    TRY(const auto containers, list_containers(restarted));
+    ServiceNames failed;
+    for (const ProjectContainer& container : containers)
+      if (const auto found = ctx_.client.containers().inspect_raw(container.id);
+          found && !string_at(*found, {"State", "Error"}).empty())
+        failed.push_back(container.service);
+    if (failed.empty()) return started;
+    TRYV(create(failed, compose::RecreatePolicy::kAlways));
     return start(order_.services);
   }
 

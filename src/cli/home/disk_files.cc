@@ -112,6 +112,13 @@ static Result<> write_temporary_file(int directory, const char* name, const Disk
   return ::fsync(out.get()) == 0 ? Result<>{} : fail(sys_error(errno, "fsync"));
 }
 
+static void remove_empty_directories(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(std::filesystem::symlink_status(path, error))) return;
+  for (const std::string& name : list_dir_or_empty(path)) remove_empty_directories(path + "/" + name);
+  (void)::rmdir(path.c_str());  // The write fails if it stays.
+}
+
 Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file) {
   constexpr const char* kTemporary = ".panal-write";
   if (file.version.empty() && read_disk_file(path).version.empty()) return {};
@@ -122,7 +129,7 @@ Result<> write_disk_file(const std::string& root, const std::string& path, const
     return ::unlinkat(at, name.c_str(), 0) == 0 ? Result<>{} : fail(sys_error(errno, "unlink", path));
 
   // Compose creates a directory in place of a mounted file that is absent.
-  (void)::unlinkat(at, name.c_str(), AT_REMOVEDIR);
+  remove_empty_directories(path);
   struct stat model = {};
   const bool replaces =
       ::fstatat(at, name.c_str(), &model, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(model.st_mode);

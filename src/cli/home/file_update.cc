@@ -1,6 +1,8 @@
 #include "cli/home/file_update.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <ranges>
 
 #include "base/path.h"
 #include "compose/spec/scalars.h"
@@ -17,16 +19,32 @@ bool FileUpdate::restarts(const std::string& root, const std::vector<std::string
   });
 }
 
+// A file can take the place of such a directory.
+static bool is_emptied_directory(const std::string& path, const FileUpdate& update) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if (!fs::is_directory(fs::symlink_status(path, error))) return false;
+  for (auto entry = fs::recursive_directory_iterator(path, error); !error && entry != fs::end(entry);
+       entry.increment(error)) {
+    const auto planned = update.files.find(entry->path());
+    if (!fs::is_directory(entry->symlink_status(error)) &&
+        (planned == update.files.end() || !planned->second.on_disk.empty()))
+      return false;
+  }
+  return !error;
+}
+
 Result<FileUpdate> plan_file_update(const FileTarget& target, const FileLedger& ledger) {
   compose::FileManifest wanted = target.manifest;
   for (const auto& [path, record] : ledger.files)
     if (!record.version.empty()) wanted.try_emplace(path);
 
   FileUpdate update;
-  for (const auto& [path, file] : wanted) {
+  // The files of a directory come before it.
+  for (const auto& [path, file] : std::views::reverse(wanted)) {
     if (!is_within(path, target.root)) continue;
     const auto record = ledger.files.find(path);
-    const std::string found = read_disk_file(path).version;
+    const std::string found = is_emptied_directory(path, update) ? "" : read_disk_file(path).version;
     FileUpdate::Entry& entry = update.files[path] = {
         compose::plan_file(file, record == ledger.files.end() ? compose::FileRecord() : record->second, found,
                            target.direction, is_within(path, target.directory)),

@@ -33,7 +33,9 @@ struct PrepareRequest {
   Variables set_variables = {};
   std::vector<std::string> removed_variables = {};
   bool is_dry_run = false, pulls = false;
-  bool is_move = false;  // The current release is at another home.
+  bool is_move = false;               // The current release is at another home.
+  std::string commit = {};            // of the sender's checkout, if it has one
+  bool lacks_current_commit = false;  // That is no descendant of the current release's.
   bool accepts_all = false;
   std::vector<std::string> accepted = {};  // questions
 
@@ -106,6 +108,8 @@ void fields(A& a, PrepareRequest& request) {
   a("DryRun", request.is_dry_run);
   a("Pull", request.pulls);
   a("Move", request.is_move);
+  a("Commit", request.commit);
+  a("LacksCurrentCommit", request.lacks_current_commit);
   a("AcceptAll", request.accepts_all);
   a("Accepted", request.accepted);
   a("TraefikLabels", request.serves_traefik_labels);

@@ -22,7 +22,7 @@ namespace panal::home {
 
 namespace {
 
-// `~` in a Compose file is the home directory of whoever owns the project.
+// `~` in a Compose file is the home directory of the project's owner.
 std::string find_owner_home(const std::string& directory) {
   struct stat status = {};
   const passwd* owner = ::getpwuid(::stat(directory.c_str(), &status) == 0 ? status.st_uid : 0);
@@ -257,6 +257,7 @@ class Preparer {
       origin.is_sent = true;
       origin.seeds = sha256_hex(sent_->encode_seeds());
     }
+    origin.commit = request_.commit;
     origin.manifest = content_.manifest;
     out_.release.content = encode_json(content_);
     out_.release.origin = encode_json(origin);

@@ -80,7 +80,8 @@ bool ProjectStore::is_sent_version(const std::string& path, const std::string& v
 }
 
 Result<std::string> ProjectStore::add_content(const std::string& content) const {
-  const std::string digest = sha256_hex(content), path = path_ + "/content/" + digest;
+  std::string digest = sha256_hex(content);
+  const std::string path = path_ + "/content/" + digest;
   if (exists(path)) return digest;
   TRYV(make_dirs(path_ + "/content"));
   TRYV(write_file_atomic(path, content));

@@ -5,37 +5,12 @@
 #include <algorithm>
 
 #include "base/path.h"
-#include "client/volumes.h"
+#include "cli/home/data_safeguards.h"
 #include "compose/plan/convert.h"
 
 namespace panal::home {
 
 namespace {
-
-struct DataSource {
-  std::string name;  // a volume's, or an absolute path
-  bool is_path() const { return name.starts_with('/'); }
-};
-
-// Returns the writable bind mounts and named volumes, by their targets.
-std::map<std::string, DataSource> list_data_sources(const compose::Project& project,
-                                                    const std::string& service) {
-  std::map<std::string, DataSource> sources;
-  const YamlNode* definition = project.find_service(service);
-  if (!definition) return sources;
-  for (const YamlNode& mount : compose::field_or_empty(*definition, "volumes").items) {
-    const std::string source = mount.text_of("source"), target = clean_absolute_path(mount.text_of("target"));
-    if (compose::is_enabled(mount, "read_only") || source.empty()) continue;
-    if (mount.text_of("type") == "bind") sources[target] = {clean_absolute_path(source)};
-    if (mount.text_of("type") == "volume")
-      sources[target] = {compose::field_or_empty(project.section("volumes"), source).text_of("name")};
-  }
-  return sources;
-}
-
-bool is_absent(const compose::Context& ctx, const DataSource& source) {
-  return source.is_path() ? has_no_data(source.name) : !ctx.client.volumes().inspect(source.name);
-}
 
 Result<> check_variables(const Candidate& candidate) {
   const auto& previous = candidate.survey.previous;
@@ -53,34 +28,24 @@ Result<> check_variables(const Candidate& candidate) {
                   candidate.survey.directory));
 }
 
-Result<> check_data_is_here(const compose::Context& ctx, const Candidate& candidate) {
-  const auto& previous = candidate.survey.previous_project;
-  if (!candidate.request.is_move || !previous) return {};
-  for (const HomeService& service : candidate.request.current.services)
-    for (auto [target, source] : list_data_sources(*previous, service.name)) {
-      if (const auto now = list_data_sources(candidate.project, service.name); now.contains(target))
-        source = now.at(target);
-      if (is_absent(ctx, source))
-        return fail(
-            Code::kConflict,
-            fmt::format("the project has data at its home, and this node lacks {} of service {}: copy or "
-                        "restore the data first; to start without it, run \"panal stack rm {}\"",
-                        source.name, service.name, candidate.project.name));
-    }
-  return {};
-}
-
-// The cluster volume of that name would start empty.
-Result<> check_volumes_are_converted(const compose::Context& ctx, const Candidate& candidate) {
-  for (const YamlEntry& volume : candidate.project.section("volumes").entries) {
-    if (volume.value.text_of("driver") != "panal") continue;
-    const std::string name = volume.value.text_of("name");
-    if (const auto found = ctx.client.volumes().inspect(name); found && found->driver != "panal")
-      return fail(
-          Code::kConflict,
-          fmt::format("the project's node has a volume named {0} that is not a cluster volume: remove "
-                      "its containers there, and keep its data with: panal volume adopt --node NODE {0}",
-                      name));
+// The routing mesh would leave such a port to the container, and the service's tasks would still work.
+Result<> check_swarm_ports_are_free(const compose::Context& ctx, const Candidate& candidate) {
+  if (candidate.content.swarm_services.empty()) return {};
+  TRY(const auto containers, ctx.client.containers().list({}));
+  for (const client::ContainerSummary& container : containers) {
+    if (candidate.survey.details.contains(container.id) ||
+        container.labels.contains("com.docker.swarm.task.id"))
+      continue;
+    for (const std::string& service : candidate.content.swarm_services)
+      for (const YamlNode& port :
+           compose::field_or_empty(*candidate.project.find_service(service), "ports").items)
+        for (const client::ContainerPort& used : container.ports)
+          if (port.text_of("mode") != "host" && used.host_port != 0 &&
+              used.protocol == port.text_of("protocol") &&
+              parse_int(port.text_of("published")) == used.host_port)
+            return fail(Code::kConflict,
+                        fmt::format("service {} publishes port {}, which the container {} uses", service,
+                                    used.host_port, container.names.front()));
   }
   return {};
 }
@@ -99,7 +64,7 @@ class QuestionFinder {
       if (project_.disabled_services.find(service.name))
         questions_.push_back("The service " + service.name +
                              " is removed, because its profile is not enabled.");
-    for (const YamlEntry& service : project_.section("services").entries) ask_about_data(service.key);
+    std::ranges::move(find_data_questions(ctx_, candidate_), std::back_inserter(questions_));
     return std::move(questions_);
   }
 
@@ -117,7 +82,19 @@ class QuestionFinder {
     const auto current = decode_json<compose::ReleaseOrigin>(candidate_.request.current.origin);
     if (!candidate_.sent || candidate_.sent->replaced().empty() || !current) return;
     const compose::ReleaseOrigin& sent = candidate_.request.upload->origin;
-    if (sent.copy != current->copy && sent.time < current->time)
+    const bool is_other_copy = sent.copy != current->copy;
+    const auto& services = candidate_.request.current.services;
+    const auto is_kept = [this](const HomeService& service) {
+      return project_.defines_service(service.name);
+    };
+    const std::string advice = " If it is another project, give it another name with -p.";
+    if (is_other_copy && !services.empty() && std::ranges::none_of(services, is_kept))
+      questions_.push_back("Your copy has none of the services that were deployed last, from " +
+                           current->copy + "." + advice);
+    else if (is_other_copy && candidate_.request.lacks_current_commit)
+      questions_.push_back(fmt::format("Your copy lacks the commit {:.12} that was deployed last, from {}.{}",
+                                       current->commit, current->copy, advice));
+    else if ((is_other_copy || candidate_.request.commit != current->commit) && sent.time < current->time)
       questions_.push_back("Your copy is older than the one that was deployed last, from " + current->copy +
                            ".");
   }
@@ -163,35 +140,6 @@ class QuestionFinder {
     }
   }
 
-  // Returns the names of the sources by their targets.
-  std::map<std::string, std::string> find_current_sources(const std::string& service) const {
-    if (survey_.containers.contains(service)) return survey_.containers.at(service).front().mounts;
-    std::map<std::string, std::string> sources;
-    if (survey_.previous_project && !candidate_.request.is_move)
-      for (const auto& [target, source] : list_data_sources(*survey_.previous_project, service))
-        sources[target] = source.name;
-    return sources;
-  }
-
-  void ask_about_data(const std::string& service) {
-    const std::map<std::string, DataSource> sources = list_data_sources(project_, service);
-    for (const auto& [target, current] : find_current_sources(service)) {
-      const DataSource earlier{current.starts_with('/') ? clean_absolute_path(current) : current};
-      const bool is_anonymous = current.size() == 64 && !earlier.is_path();
-      const auto source = sources.find(target);
-      if (source == sources.end() && is_anonymous && candidate_.places.is_in_swarm(service))
-        questions_.push_back(
-            fmt::format("The service {} starts with nothing at {}, because a swarm service cannot "
-                        "keep its anonymous volume.",
-                        service, target));
-      if (source != sources.end() && source->second.name != earlier.name && is_absent(ctx_, source->second) &&
-          !(earlier.is_path() && exists(earlier.name) && has_no_data(earlier.name)))
-        questions_.push_back(
-            fmt::format("The service {} starts with nothing at {}, because that mount moves from {} to {}.",
-                        service, target, earlier.name, source->second.name));
-    }
-  }
-
   const compose::Context& ctx_;
   const Candidate& candidate_;
   const HomeSurvey& survey_;
@@ -203,8 +151,8 @@ class QuestionFinder {
 
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_variables(candidate));
-  TRYV(check_volumes_are_converted(ctx, candidate));
-  return check_data_is_here(ctx, candidate);
+  TRYV(check_swarm_ports_are_free(ctx, candidate));
+  return check_data_is_kept(ctx, candidate);
 }
 
 Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const std::string& directory,

@@ -15,7 +15,8 @@ struct Candidate {
   const SentFiles* sent;  // null if the sender is at home
 };
 
-// Fails for a variable that has become unset, and for a move that would leave data behind.
+// Fails for a variable that has become unset, for a change that would leave data behind, and for a port in
+// use.
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate);
 // Fails if a relative mount leaves a root that Panal has created.
 Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const std::string& directory,

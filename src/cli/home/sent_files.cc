@@ -112,7 +112,7 @@ std::set<std::string> SentFiles::list_reachable(const std::string& start) const 
   return reached;
 }
 
-// Without Git, nothing tells a project's files from the sender's own data.
+// Without Git, a project's files are indistinguishable from the sender's own data.
 void SentFiles::add_mounted(const std::string& source, std::vector<std::string>& warnings) {
   const std::set<std::string> paths = list_reachable(source);
   if (!upload_.is_git && exists(source)) {

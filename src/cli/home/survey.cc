@@ -31,7 +31,7 @@ static std::string choose_new_directory(const ProjectStore& store, const std::st
                                         const PrepareRequest& request) {
   const Upload& upload = *request.upload;
   const std::string below = upload.subdirectory.empty() ? "" : "/" + clean_path(upload.subdirectory);
-  const std::string shared = projects_dir + "/" + upload.repository + below;
+  std::string shared = projects_dir + "/" + upload.repository + below;
   // Two projects from the same files must not share their data.
   if (!below.empty() && is_valid_name(upload.repository, 1) && !store.is_claimed_by_another(shared))
     return shared;
@@ -46,6 +46,10 @@ Result<HomeSurvey> survey_home(const compose::Context& ctx, const ProjectStore& 
   TRY(std::string known, read_containers(ctx, request.project, survey));
   if (!request.current.content.empty()) {
     TRY(survey.previous, decode_json<compose::ReleaseContent>(request.current.content));
+    if (!request.is_move) {
+      TRY(survey.previous,
+          compose::relocate(*survey.previous, survey.previous->directory, survey.claim.directory));
+    }
     // A later release may reject what an earlier one has loaded. The containers then describe it.
     if (auto loaded = compose::load_recorded_project(survey.previous->inputs))
       survey.previous_project = std::move(*loaded);
@@ -64,6 +68,7 @@ Result<HomeSurvey> survey_home(const compose::Context& ctx, const ProjectStore& 
     survey.directory = survey.claim.directory;
   else if (request.upload)
     survey.directory = choose_new_directory(store, projects_dir, request);
+  if (known != survey.directory) survey.former_directory = known;
   survey.is_sender_at_home = is_senders(survey.directory);
   return survey;
 }

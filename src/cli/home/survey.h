@@ -18,6 +18,7 @@ struct HomeSurvey {
   DirectoryClaim claim;
 
   std::string directory;           // empty until the sender's upload shows where a new one belongs
+  std::string former_directory;    // if it has moved since the containers were created
   bool is_sender_at_home = false;  // Its directory is the project's.
 };
 

@@ -32,7 +32,7 @@ FileOutcome plan_file(const WantedFile& wanted, FileRecord record, const std::st
     record.variants[record.version] = is_changed || on_disk == wanted.version ? on_disk : kOpaqueVersion;
   else if (is_new_version)
     record.variants.erase(record.version);
-  record.is_written |= is_changed;
+  record.is_written |= is_changed && !wanted.is_env;
   record.version = wanted.version;
   outcome.record = std::move(record);
   return outcome;

@@ -20,7 +20,7 @@ inline const std::string kOpaqueVersion = "?";
 struct WantedFile {
   std::string version = {};
   bool is_input = false;  // The loader reads it.
-  bool is_env = false;    // It is an input that going back leaves alone if the home has changed it.
+  bool is_env = false;    // It is never deleted, and going back leaves it alone if the home has changed it.
   bool is_seed = false;   // It is written only if it is absent, and then belongs to the home.
 };
 using FileManifest = std::map<std::string, WantedFile>;  // by absolute path
@@ -28,7 +28,7 @@ using FileManifest = std::map<std::string, WantedFile>;  // by absolute path
 // What Panal remembers of a file that it manages, or has managed.
 struct FileRecord {
   std::string version = {};  // that of the last manifest
-  bool is_written = false;   // Otherwise, the file was already there.
+  bool is_written = false;   // Otherwise, the file was already there, or is an env file.
   // What the disk had while an earlier version was wanted, if that differed. Going back restores it,
   // and leaves the file alone if it is opaque.
   std::map<std::string, std::string> variants = {};

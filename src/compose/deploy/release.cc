@@ -9,6 +9,27 @@
 
 namespace panal::compose {
 
+Result<ReleaseContent> relocate(const ReleaseContent& content, std::string from, std::string to) {
+  if (from.empty() || to.empty() || from == to) return content;
+  // The whole repository has moved if the project has kept its place in it.
+  for (std::string* root : {&from, &to}) {
+    if (*root != content.directory || !is_within(*root, content.root)) continue;
+    const std::string below = root->substr(content.root.size());
+    if (!from.ends_with(below) || !to.ends_with(below) || from == below || to == below) continue;
+    from.resize(from.size() - below.size());
+    to.resize(to.size() - below.size());
+    break;
+  }
+  // A path begins a JSON string, which may be in the request of a captured container.
+  std::string text = encode_json(content), old_start = dump(Json(from)), new_start = dump(Json(to));
+  old_start.pop_back();
+  new_start.pop_back();
+  for (size_t at = text.find(old_start); at != text.npos; at = text.find(old_start, at + 1))
+    if (std::string_view("/:\"\\").contains(text[at + old_start.size()]))
+      text.replace(at, old_start.size(), new_start);
+  return decode_json<ReleaseContent>(text);
+}
+
 static void add_referenced_files(const Project& project, const YamlNode& owner, std::string_view section,
                                  std::vector<std::string>& paths) {
   for (const YamlNode& reference : field_or_empty(owner, section).items)
@@ -90,6 +111,7 @@ static std::string describe_key_changes(const YamlNode& before, const YamlNode& 
   for (const auto& [key, text] : earlier)
     if (!later.contains(key)) keys["removed"].push_back(key);
   std::vector<std::string> parts;
+  parts.reserve(keys.size());
   for (const auto& [event, names] : keys) parts.push_back(event + " " + join(names, ", "));
   return join(parts, "; ");
 }

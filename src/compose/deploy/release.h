@@ -31,12 +31,16 @@ struct ReleaseContent {
 
 // The copy of the project from which a release comes. It does not make two releases differ.
 struct ReleaseOrigin {
-  std::string copy = {};  // the host, the directory and any commit
-  int64_t time = 0;       // of its last change, in Unix seconds
+  std::string copy = {};  // the host and the directory
+  std::string commit = {};
+  int64_t time = 0;  // of its last change, in Unix seconds
   bool is_sent =
       false;  // It comes from another directory than the project's, so its deployment writes files.
   std::string manifest = {}, seeds = {};  // the digests of the lists of those files
 };
+
+// Returns the content with the paths that it has once the directory `from` has become `to`.
+Result<ReleaseContent> relocate(const ReleaseContent& content, std::string from, std::string to);
 
 // Returns the sources of the service's bind mounts, and the files of its secrets and configs.
 std::vector<std::string> list_mounted_paths(const Project& project, const YamlNode& service);
@@ -81,6 +85,7 @@ void fields(A& a, ReleaseContent& content) {
 template <class A>
 void fields(A& a, ReleaseOrigin& origin) {
   a("Copy", origin.copy);
+  a.opt("Commit", origin.commit);
   a("Time", origin.time);
   a.opt("Sent", origin.is_sent);
   a.opt("Manifest", origin.manifest);

@@ -5,6 +5,7 @@ The reference never sees a broken release. Where a deployment is meant to differ
 
 import contextlib
 import copy
+import dataclasses
 import enum
 import os
 import subprocess
@@ -151,6 +152,9 @@ class Comparison:
         release = self.snapshot(pulls=False)
         release.fault = self.generator.draw_fault()
         self.history.append(" ".join(release.fault))
+        for role, service in release.model.services.items():  # An undo keeps an anonymous volume that the failed release has added.
+            if role in self.current.model.services and "/anonymous" not in self.current.model.services[role].volumes:
+                release.model.services[role] = dataclasses.replace(service, volumes=tuple(volume for volume in service.volumes if volume != "/anonymous"))
         self.send(release, code=2)
         self.check_out(self.current)
         before = {details["Id"] for details in self.observer.containers.values()}

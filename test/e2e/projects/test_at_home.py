@@ -61,7 +61,7 @@ class AtHomeTest(ProjectCase):
                               (service(entrypoint="/absent"), ("/absent",))):
             with self.subTest(texts[0]):
                 shop.describe(web=broken, new=service(container_name="cache", healthcheck=HEALTHY))
-                self.assertFails(shop.deploy(), *texts, code=2)
+                self.assertFails(shop.deploy("--yes"), *texts, code=2)
                 self.assertEqual(commands(self.manager), {"cache": "sleep 999", "shop-web-1": "sleep 999"})
                 self.assertEqual(containers(self.manager)["cache"]["Id"], cache)
         shop.describe(web=service())
@@ -132,6 +132,42 @@ class AtHomeTest(ProjectCase):
         self.assertFails(shop.deploy(), "shop_vpn", code=2)
         found = containers(self.manager)
         self.assertEqual(found["shop-app-1"]["HostConfig"]["NetworkMode"], "container:" + found["shop-vpn-1"]["Id"])
+
+    def test_a_moved_directory_keeps_its_data_when_going_back(self):
+        def move(old, new):
+            os.rename(old.path("").rstrip("/"), self.manager.path(new))
+            return self.copy(1, new)
+
+        def read_data():
+            return self.manager.exec("shop-db-1", "cat", "/data/orders").out.strip()
+
+        shop = self.copy()
+        shop.write("data/orders", "apples")
+        shop.write(".env", "COMPOSE_PROJECT_NAME=shop")
+        shop.describe(db=service(volumes=["./data:/data"]))
+        shop.panal("compose", "up", "-d").check()
+        shop = move(shop, "/home/user/second")
+        shop.describe(db=service("false", volumes=["./data:/data"]))
+        self.assertFails(shop.deploy("--yes"), "exited with code 1", code=2)
+        self.assertEqual(read_data(), "apples")
+        shop.describe(db=service("sleep 998", volumes=["./data:/data"]))
+        shop.deploy().check()
+        shop = move(shop, "/home/user/third")
+        shop.deploy("--yes").check()
+        for revision in ([], ["1"]):
+            self.panal("stack", "rollback", "shop", *revision).check()
+            self.assertEqual(read_data(), "apples")
+        shop.deploy().check()
+        self.assertEqual(os.listdir(shop.path("..")), ["third"])
+
+    def test_a_container_that_has_a_replaced_file_is_named(self):
+        shop = self.copy()
+        shop.describe(web=service(volumes=["./site.conf:/site.conf:ro"]))
+        shop.write("site.conf", "1")
+        self.assertNotIn("restart", shop.deploy().check().err)
+        shop.write("new", "2")
+        os.rename(shop.path("new"), shop.path("site.conf"))
+        self.assertIn("panal restart shop-web-1", shop.deploy().check().err)
 
     def test_likely_mistakes_need_an_answer(self):
         shop = self.copy()

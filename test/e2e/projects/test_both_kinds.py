@@ -28,7 +28,9 @@ class BothKindsTest(ProjectCase):
         database = runs(self.manager)["shop-db-1"]
 
         shop.describe(DATA, db=DB, web=web("1", 2))
-        self.assertRegex(shop.deploy().check().out, r"web +in the swarm, because it has deploy.replicas")
+        done = shop.deploy().check()
+        self.assertRegex(done.out, r"web +in the swarm, because it has deploy.replicas")
+        self.assertNotIn("in use", done.err)
         self.assertEqual(runs(self.manager), {"shop-db-1": database})
         self.assertFails(shop.panal("compose", "up", "-d"), "run in the swarm")
         with Load(self.cluster, 8080) as load:
@@ -54,6 +56,25 @@ class BothKindsTest(ProjectCase):
         self.assertIn("ReplicatedJob", self.inspect("shop_migrate")["Spec"]["Mode"])
         self.assertEqual(set(runs(self.manager)), {"shop-app-1"})
 
+    def test_a_service_leaves_its_data_only_after_an_answer(self):
+        def describe(node=None, name="cache"):
+            deploy = {"placement": {"constraints": ["node.hostname == " + node]}} if node else {}
+            shop.describe(DATA, db=service("touch /data/orders; sleep 999", deploy, volumes=["data:/data"]),
+                          **{name: service("touch /cache/keys; sleep 999", volumes=["/cache"])})
+
+        shop = self.copy()
+        describe("node2")
+        shop.deploy().check()
+        describe()
+        self.assertFails(shop.deploy(), "leaves the swarm for a node that has no data in shop_data")
+        shop.deploy("--yes").check()
+        describe(name="renamed")
+        self.assertFails(shop.deploy(), "cache is removed", "anonymous volume")
+        describe("node3")
+        self.assertFails(shop.deploy(), "another node than the one that has shop_data")
+        describe("node1")
+        self.assertNotIn("would ask", shop.deploy("--dry-run").check().out)
+
     def test_both_kinds_reach_each_other_and_a_service_gets_its_files(self):
         shop = self.copy(3)
         shop.write("app.conf", "first")
@@ -76,6 +97,10 @@ class BothKindsTest(ProjectCase):
         shop.describe(DATA, db=DB, agent=service(deploy={"mode": "global"}, volumes=["data:/data"], pid="host"),
                       job=service(deploy={"mode": "replicated-job"}, volumes=["./out:/out"]))
         self.assertFails(shop.deploy(), "services.agent.pid", "its own volume data", "services.job.volumes: other nodes may lack")
+        self.docker("run", "-d", "--name", "other", "--stop-signal", "KILL", "-p", "8080:80", "alpine", "sleep", "999").check()
+        self.addCleanup(self.docker, "rm", "-f", "other")
+        shop.describe(DATA, db=DB, web=web("1", 2))
+        self.assertFails(shop.deploy(), "port 8080, which the container other uses")
 
     def test_a_stack_needs_the_form_without_a_home_once(self):
         shop = self.copy()

@@ -289,6 +289,7 @@ ProjectRun run_project_seed(uint64_t seed, bool verbose) {
   std::vector<std::unique_ptr<HomeMachine>> machines;  // They outlive the processes.
   sim::SimWorld world(seed, shape, verbose);
   sim::set_traced_world(&world);
+  machines.reserve(world.nodes.size());
   for (size_t i = 0; i < world.nodes.size(); ++i)
     machines.push_back(std::make_unique<HomeMachine>(world.loop, random.fork(1)));
   world.make_addon = [&machines](sim::SimNode& node, sim::Process& process) {
