@@ -68,6 +68,7 @@ ContainerDetails ContainerDetails::decode(const Json& json) {
                        .restart_count = int_at(json, {"RestartCount"}),
                        .mounts = decode_list<ContainerMount>(json, {"Mounts"})};
   if (out.health == "none") out.health.clear();
+  out.writable_layer = string_at(json, {"GraphDriver", "Data", "UpperDir"});
   out.pid = int_at(json, {"State", "Pid"});
   if (const JsonArray& checks = array_at(json, {"State", "Health", "Log"}); !checks.empty())
     out.health_output = string_at(checks.back(), {"Output"});

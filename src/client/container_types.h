@@ -74,6 +74,7 @@ struct ContainerDetails {
   std::map<std::string, std::vector<PortBinding>> ports;  // by container port, such as "80/tcp"
   std::string health_output = {};                         // of the latest health check
   int64_t pid = 0;
+  std::string writable_layer = {};  // its directory on the daemon's host
 
   static ContainerDetails decode(const Json& json);
 };

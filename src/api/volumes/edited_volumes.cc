@@ -113,6 +113,17 @@ static void warn_of_missed_compose_data(const Store& store, const ServiceSpec& s
                     name, join(holders, ", "), spec.name));
 }
 
+// A project's deployment stops the containers of a service that moves into the swarm.
+static bool replaces_containers_on(const Store& store, const ServiceSpec& spec, const std::string& node_id) {
+  const auto found = store.stacks.find(stack_of(spec.labels));
+  if (found == store.stacks.end() || !found->second.home || found->second.home->node_id != node_id)
+    return false;
+  const RecordedHome* current = found->second.current_home();
+  return current && std::ranges::any_of(current->release.services, [&](const HomeService& service) {
+           return found->first + "_" + service.name == spec.name;
+         });
+}
+
 Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, ServiceSpec spec,
                                                       std::string service_id) {
   const Store& store = writer.manager().store();  // That of a dry run has no tasks.
@@ -142,7 +153,8 @@ Task<std::vector<std::string>> edited_volume_warnings(SwarmWriter& writer, Servi
     for (const NodeVolume& reported : response.volumes) {
       if (const Node* node = store.node(id); node && !satisfies_placement(spec.task, *node)) continue;
       if (reported.has_standalone_container && reported.driver == "local" &&
-          !reported.options.contains("device") && added.contains(reported.name)) {
+          !reported.options.contains("device") && added.contains(reported.name) &&
+          !replaces_containers_on(store, spec, id)) {
         const std::string conflict = fmt::format(
             "is in use by a running container: stop that container first, because service {} may write to "
             "the same files, which can corrupt a database",

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/path.h"
 #include "cli/compose/operations/converger.h"
 #include "cli/format/values.h"
 #include "cli/home/capture.h"
+#include "cli/home/container_mounts.h"
 #include "compose/deploy/parts.h"
 
 namespace panal::home {
@@ -89,20 +89,17 @@ class ContainerComparison {
                                });
   }
 
-  // An editor or `git pull` replaces a file, whereas a mount keeps the one that it has started with.
-  void warn_about_replaced_files(const compose::ProjectContainer& container) {
-    if (!container.is_running() || container.mounts.empty()) return;
-    const std::string table =
-        read_file(fmt::format("/proc/{}/mountinfo", survey_.details.at(container.id).pid), 1 << 20)
-            .value_or("");
-    for (const std::string& line : split(table, '\n'))
-      if (const std::vector<std::string> columns = split(line, ' ');
-          columns.size() > 4 && columns[3].ends_with("//deleted"))
-        if (const auto mount = container.mounts.find(columns[4]);
-            mount != container.mounts.end() && is_within(mount->second, candidate_.content.root))
-          out_.warnings.push_back(
-              fmt::format("the container {0} still has an earlier version of {1}: run \"panal restart {0}\"",
-                          container.name, mount->second));
+  void warn_about_replaced_sources(const compose::ProjectContainer& container) {
+    for (const std::string& source :
+         find_replaced_sources(survey_.details.at(container.id), candidate_.content.root))
+      out_.warnings.push_back(
+          fmt::format("the container {0} still uses an earlier {1}, which has been replaced: run \"panal "
+                      "restart {0}\" on its node",
+                      container.name, source));
+  }
+
+  bool cannot_restart(const compose::ProjectContainer& container) const {
+    return has_unusable_mount_point(survey_.details.at(container.id), candidate_.content.root);
   }
 
   void describe_change(const HomeService& service) {
@@ -113,6 +110,9 @@ class ContainerComparison {
       change.fields = describe_fields(service, changes.recreate.front());
     } else if (changes.keep.empty() && !changes.create.empty()) {
       change = {ContainerAction::kCreate, service.name, service.image};
+    } else if (std::ranges::any_of(changes.keep, [this](const auto& kept) { return cannot_restart(kept); })) {
+      change.action = ContainerAction::kRecreate;
+      change.fields = {{.field = "volumes", .detail = "a source is of another type"}};
     } else if (!keeps_all(changes)) {
       change.action = ContainerAction::kScale;
     } else if (!std::ranges::all_of(changes.keep, &compose::ProjectContainer::is_active)) {
@@ -122,7 +122,7 @@ class ContainerComparison {
     } else if (!changes.keep.empty() && lacks_overlay(changes.keep.front())) {
       change.action = ContainerAction::kConnect;
     } else {
-      for (const compose::ProjectContainer& container : changes.keep) warn_about_replaced_files(container);
+      for (const compose::ProjectContainer& container : changes.keep) warn_about_replaced_sources(container);
       return;
     }
     out_.changes.push_back(std::move(change));

@@ -6,6 +6,7 @@
 #include "cli/compose/operations/startup.h"
 #include "cli/format/values.h"
 #include "cli/home/capture.h"
+#include "cli/home/container_mounts.h"
 #include "cli/home/file_update.h"
 #include "cli/service/failure_report.h"
 #include "client/images.h"
@@ -143,10 +144,8 @@ class OrderRunner {
     return finish_file_update(store_, ledger_);
   }
 
-  // Returns their services.
-  Result<ServiceNames> stop_stale_containers() {
-    ServiceNames services;
-    if (ledger_.stale_containers.empty()) return services;
+  Result<> stop_stale_containers() {
+    if (ledger_.stale_containers.empty()) return {};
     TRY(const auto all, compose::list_project_containers(ctx_, project_.name));
     std::vector<ProjectContainer> stale;
     for (const std::string& id : std::exchange(ledger_.stale_containers, {})) {
@@ -165,9 +164,7 @@ class OrderRunner {
               std::ranges::count(stale, container.id, &ProjectContainer::id) == 0)
             stale.push_back(container);
     TRYV(compose::stop_dependents_first(ctx_, project_, stale, {}));
-    TRYV(store_.write_ledger(ledger_));
-    for (const ProjectContainer& container : stale) services.push_back(container.service);
-    return services;
+    return store_.write_ledger(ledger_);
   }
 
   // ---- Obsolete services
@@ -212,19 +209,20 @@ class OrderRunner {
     if (order_.services.empty()) return {};
     TRYV(content_.containers ? restore_containers(ctx_, project_, content_, order_.services)
                              : create(order_.services, compose::RecreatePolicy::kIfChanged));
-    TRY(const ServiceNames restarted, stop_stale_containers());
-    Result<> started = start(order_.services);
-    if (started || restarted.empty() || content_.containers) return started;
-    // A container keeps its mount points, so it cannot start once a file has replaced a directory.
-    TRY(const auto containers, list_containers(restarted));
-    ServiceNames failed;
-    for (const ProjectContainer& container : containers)
-      if (const auto found = ctx_.client.containers().inspect_raw(container.id);
-          found && !string_at(*found, {"State", "Error"}).empty())
-        failed.push_back(container.service);
-    if (failed.empty()) return started;
-    TRYV(create(failed, compose::RecreatePolicy::kAlways));
+    TRYV(stop_stale_containers());
+    if (!content_.containers) TRYV(recreate_unusable_containers());
     return start(order_.services);
+  }
+
+  Result<> recreate_unusable_containers() const {
+    TRY(const auto containers, list_containers(order_.services));
+    ServiceNames services;
+    for (const ProjectContainer& container : containers) {
+      if (container.mounts.empty() || has_name(services, container.service)) continue;
+      TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(container.id));
+      if (has_unusable_mount_point(details, content_.root)) services.push_back(container.service);
+    }
+    return services.empty() ? Result<>{} : create(services, compose::RecreatePolicy::kAlways);
   }
 
   Result<> join_overlays() const {

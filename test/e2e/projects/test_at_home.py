@@ -160,14 +160,21 @@ class AtHomeTest(ProjectCase):
         shop.deploy().check()
         self.assertEqual(os.listdir(shop.path("..")), ["third"])
 
-    def test_a_container_that_has_a_replaced_file_is_named(self):
+    def test_a_replaced_source_of_a_mount_is_named_or_mounted_anew(self):
         shop = self.copy()
-        shop.describe(web=service(volumes=["./site.conf:/site.conf:ro"]))
+        shop.describe(web=service(volumes=["./site.conf:/site.conf:ro", "./data:/data", "./passwords:/passwords"]))
         shop.write("site.conf", "1")
+        shop.deploy().check()
         self.assertNotIn("restart", shop.deploy().check().err)
         shop.write("new", "2")
         os.rename(shop.path("new"), shop.path("site.conf"))
-        self.assertIn("panal restart shop-web-1", shop.deploy().check().err)
+        os.rename(shop.path("data"), shop.path("data.old"))
+        shop.write("data/orders", "restored")
+        self.assertEqual(shop.deploy().check().err.count("panal restart shop-web-1"), 2)
+        os.rmdir(shop.path("passwords"))
+        shop.write("passwords", "secret")
+        self.assertIn("recreate container", shop.deploy().check().out)
+        self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site.conf", "/data/orders", "/passwords").out.strip(), "2restoredsecret")
 
     def test_likely_mistakes_need_an_answer(self):
         shop = self.copy()

@@ -73,7 +73,7 @@ class BothKindsTest(ProjectCase):
         describe("node3")
         self.assertFails(shop.deploy(), "another node than the one that has shop_data")
         describe("node1")
-        self.assertNotIn("would ask", shop.deploy("--dry-run").check().out)
+        self.assertNotIn("corrupt", shop.deploy().check().err)
 
     def test_both_kinds_reach_each_other_and_a_service_gets_its_files(self):
         shop = self.copy(3)
