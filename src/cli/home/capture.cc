@@ -1,8 +1,13 @@
 #include "cli/home/capture.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <algorithm>
 
+#include "base/in_root.h"
 #include "cli/compose/operations/converger.h"
+#include "cli/compose/operations/lifecycle.h"
 #include "client/networks.h"
 #include "compose/plan/labels.h"
 #include "sys/tls/sha256_digest.h"
@@ -10,6 +15,7 @@
 namespace panal::home {
 
 using compose::CapturedContainer;
+using compose::InjectedFile;
 using compose::ProjectContainer;
 
 static JsonObject capture_endpoint(const Json& endpoint, const std::string& short_id) {
@@ -76,10 +82,55 @@ static std::string capture_network(const Json& inspected) {
   return dump(body);
 }
 
-Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx, const std::string& project,
+// Compose copies inline configs and secrets into a container, and no label lists them. So these are the paths
+// that any service or the last release has for such files.
+static std::set<std::string> list_injected_paths(const compose::Project& project,
+                                                 const compose::ReleaseContent& content) {
+  std::set<std::string> paths;
+  const auto add = [&paths](const compose::Project& source) {
+    for (const YamlEntry& service : source.section("services").entries)
+      for (const InjectedFile& file :
+           compose::injected_files(source, service.value).value_or(std::vector<InjectedFile>()))
+        paths.insert(file.path);
+  };
+  add(project);
+  if (const auto recorded = compose::load_recorded_project(content.inputs)) add(*recorded);
+  return paths;
+}
+
+static std::vector<InjectedFile> capture_files(const std::string& writable_layer,
+                                               std::set<std::string> paths) {
+  constexpr size_t kMaxBytes = 1 << 20;
+  std::vector<InjectedFile> files;
+  const Result<Fd> root = open_root(writable_layer);
+  if (!root) return files;
+  const auto name_descriptor = [](const Fd& fd) { return "/proc/self/fd/" + std::to_string(fd.get()); };
+  if (const Result<Fd> secrets = open_in_root(root->get(), "/run/secrets", O_PATH))
+    for (const std::string& name : list_dir_or_empty(name_descriptor(*secrets)))
+      paths.insert("/run/secrets/" + name);
+  for (const std::string& path : paths) {
+    const Result<Fd> file = open_file_in_root(root->get(), path);
+    struct stat status = {};
+    // An empty file is a mount point.
+    if (!file || ::fstat(file->get(), &status) != 0 || status.st_size == 0) continue;
+    if (const Result<std::string> text = read_file(name_descriptor(*file), kMaxBytes))
+      files.push_back({path, base64_encode(*text), status.st_mode & 07777, status.st_uid, status.st_gid});
+  }
+  return files;
+}
+
+static std::vector<InjectedFile> decode_files(const CapturedContainer& captured) {
+  std::vector<InjectedFile> files = captured.files;
+  for (InjectedFile& file : files) file.content = base64_decode(file.content).value_or("");
+  return files;
+}
+
+Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx,
+                                                    const compose::Project& project,
                                                     const compose::ContainersByService& containers,
                                                     compose::ReleaseContent& content) {
   std::vector<HomeService> services;
+  const std::set<std::string> injected = list_injected_paths(project, content);
   content.containers.emplace();
   for (const auto& [name, replicas] : containers) {
     HomeService& service = services.emplace_back(HomeService{.name = name, .replicas = 0});
@@ -93,12 +144,13 @@ Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx,
       service.has_writable_mount |= std::ranges::any_of(
           array_at(inspected, {"Mounts"}), [](const Json& mount) { return bool_at(mount, {"RW"}); });
       content.containers->push_back(
-          {container.name, name, service.image_id, std::move(request), container.is_active()});
+          {container.name, name, service.image_id, std::move(request), container.is_active(),
+           capture_files(string_at(inspected, {"GraphDriver", "Data", "UpperDir"}), injected)});
     }
   }
 
   content.networks.clear();
-  TRY(const auto networks, ctx.client.networks().list(compose::project_filter(project)));
+  TRY(const auto networks, ctx.client.networks().list(compose::project_filter(project.name)));
   for (const client::NetworkSummary& network : networks) {
     if (network.scope == "swarm") continue;
     TRY(const Json inspected, ctx.client.networks().inspect_raw(network.id));
@@ -151,7 +203,8 @@ static Result<> create_container(const compose::Context& ctx, const compose::Rel
   }
   TRY(const Json body, parse_json(request));
   TRYV(ctx.client.containers().create(body.get_object(), captured.name));
-  return {};
+  return captured.files.empty() ? Result<>{}
+                                : compose::inject_files(ctx, decode_files(captured), captured.name);
 }
 
 Result<> restore_containers(const compose::Context& ctx, const compose::Project& project,
@@ -168,8 +221,10 @@ Result<> restore_containers(const compose::Context& ctx, const compose::Project&
   for (const CapturedContainer& captured : *content.containers) {
     if (std::ranges::count(services, captured.service) == 0) continue;
     TRY(const Json body, parse_json(captured.request));
-    const auto kept = std::ranges::find_if(
-        others, [&](const ProjectContainer& found) { return is_same_container(found, captured, body); });
+    const auto kept = std::ranges::find_if(others, [&](const ProjectContainer& found) {
+      return is_same_container(found, captured, body) &&
+             !compose::has_outdated_files(ctx, found, decode_files(captured));
+    });
     if (kept == others.end()) {
       missing.push_back(&captured);
       continue;

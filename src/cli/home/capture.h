@@ -8,7 +8,8 @@ namespace panal::home {
 
 // Adds the containers and the project's networks to `content`. The fingerprints of the returned services are
 // those of their containers.
-Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx, const std::string& project,
+Result<std::vector<HomeService>> capture_containers(const compose::Context& ctx,
+                                                    const compose::Project& project,
                                                     const compose::ContainersByService& containers,
                                                     compose::ReleaseContent& content);
 // Converges the containers of these services, and starts none. A container that has not changed stays.

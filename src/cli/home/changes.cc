@@ -186,7 +186,7 @@ class ContainerComparison {
     HomeRelease present = reference;
     const bool is_whole = current_ || managed_.size() == reference.services.size();
     if (!differing.empty() || !is_whole) {
-      TRY(present.services, capture_containers(ctx_, project_.name, managed_, content));
+      TRY(present.services, capture_containers(ctx_, project_, managed_, content));
       for (HomeService& service : present.services)
         if (const HomeService* same = reference.find(service.name)) {
           service.monitor = same->monitor;

@@ -86,6 +86,10 @@ class OrderRunner {
     TRY(content_, compose::relocate(content_, content_.directory, claim.directory));
     TRY(origin_, decode_json<compose::ReleaseOrigin>(order_.release.origin));
     TRY(project_, compose::load_recorded_project(content_.inputs));
+    // Captured containers have their own copies of the files that a start would inject.
+    if (content_.containers)
+      for (YamlEntry& service : project_.model.at("services").entries)
+        for (const std::string_view section : {"configs", "secrets"}) service.value.erase(section);
     return {};
   }
 

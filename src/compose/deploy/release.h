@@ -11,8 +11,9 @@ namespace panal::compose {
 // A container as it was found, for a state that no Compose file describes.
 struct CapturedContainer {
   std::string name = {}, service = {}, image_id = {};
-  std::string request = {};  // the body that creates it again
-  bool was_started = false;  // Otherwise, a person has stopped it.
+  std::string request = {};              // the body that creates it again
+  bool was_started = false;              // Otherwise, a person has stopped it.
+  std::vector<InjectedFile> files = {};  // Their content is in base64.
 };
 
 struct ReleaseContent {
@@ -62,12 +63,21 @@ void fields(A& a, FieldChange& change) {
   a.opt("Detail", change.detail);
 }
 template <class A>
+void fields(A& a, InjectedFile& file) {
+  a("Path", file.path);
+  a("Content", file.content);
+  a("Mode", file.mode);
+  a("UID", file.uid);
+  a("GID", file.gid);
+}
+template <class A>
 void fields(A& a, CapturedContainer& container) {
   a("Name", container.name);
   a("Service", container.service);
   a("ImageID", container.image_id);
   a("Request", container.request);
   a("Started", container.was_started);
+  a.opt("Files", container.files);
 }
 template <class A>
 void fields(A& a, ReleaseContent& content) {

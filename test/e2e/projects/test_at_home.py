@@ -133,6 +133,15 @@ class AtHomeTest(ProjectCase):
         found = containers(self.manager)
         self.assertEqual(found["shop-app-1"]["HostConfig"]["NetworkMode"], "container:" + found["shop-vpn-1"]["Id"])
 
+    def test_an_undo_to_adopted_containers_restores_their_inline_configs(self):
+        shop = self.copy()
+        web = service("grep -q valid /site && sleep 999", configs=["site"])
+        shop.describe({"configs": {"site": {"content": "valid"}}}, web=web)
+        shop.panal("compose", "up", "-d").check()
+        shop.describe({"configs": {"site": {"content": "broken"}}}, web=web)
+        self.assertFails(shop.deploy(), "returns to revision 1", code=2)
+        self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site").out.strip(), "valid")
+
     def test_a_moved_directory_keeps_its_data_when_going_back(self):
         def move(old, new):
             os.rename(old.path("").rstrip("/"), self.manager.path(new))

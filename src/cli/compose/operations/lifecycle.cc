@@ -49,7 +49,10 @@ static Result<> run_hooks(const Context& ctx, const Project& project, const Proj
 Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
                       const std::string& id) {
   TRY(const std::vector<InjectedFile> files, injected_files(project, service));
-  if (files.empty()) return {};
+  return files.empty() ? Result<>{} : inject_files(ctx, files, id);
+}
+
+Result<> inject_files(const Context& ctx, const std::vector<InjectedFile>& files, const std::string& id) {
   std::vector<cli::TarFile> entries;
   entries.reserve(files.size());
   for (const InjectedFile& file : files)

@@ -36,6 +36,7 @@ Result<> remove_containers(const Context& ctx, const std::vector<ProjectContaine
 // Copies the secrets and configs that come from a variable or from inline content into a container.
 Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
                       const std::string& id);
+Result<> inject_files(const Context& ctx, const std::vector<InjectedFile>& files, const std::string& id);
 // Whether a file that was injected into the container has other content than in `files`. A file that the
 // container has written to or deleted since then says nothing about what was injected, and is skipped.
 bool has_outdated_files(const Context& ctx, const ProjectContainer& container,
