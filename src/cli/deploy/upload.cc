@@ -61,7 +61,10 @@ Result<> LocalCopy::add_file(const std::string& path) {
   if (upload_.versions.size() >= home::kMaxSentFiles)
     return fail(Code::kTooLarge, fmt::format("{} has more than {} files{}", root_, home::kMaxSentFiles,
                                              upload_.is_git ? "" : ": track the project's own with Git"));
-  const home::DiskFile file = home::read_disk_file(root_ + "/" + path);
+  home::DiskFile file = home::read_disk_file(root_ + "/" + path);
+  // Git lists a directory only for a submodule that is not initialized, whose files would seem to be removed.
+  if (std::error_code error; file.version.empty() && fs::is_directory(root_ + "/" + path, error))
+    file.version = compose::kOpaqueVersion;
   if (file.version.empty() || path != to_utf8(path)) return {};
   upload_.versions[path] = file.version;
   const bool is_link = compose::kind_of(file.version) == compose::FileKind::kLink;

@@ -95,6 +95,27 @@ Result<> check_volumes_are_converted(const compose::Context& ctx, const Candidat
   return {};
 }
 
+// A volume keeps the options with which it was created, so the service would go on writing to the old place.
+Result<> check_volume_edits(const compose::Context& ctx, const Candidate& candidate) {
+  if (!candidate.survey.previous_project) return {};
+  for (const YamlEntry& volume : candidate.project.section("volumes").entries) {
+    const YamlNode& earlier =
+        compose::field_or_empty(candidate.survey.previous_project->section("volumes"), volume.key);
+    const auto options = compose::texts_by_key(volume.value.find("driver_opts"));
+    if (options == compose::texts_by_key(earlier.find("driver_opts"))) continue;
+    const Result<Json> found = ctx.client.volumes().inspect_raw(volume.value.text_of("name"));
+    if (!found || string_at(*found, {"Driver"}) == "panal") continue;
+    if (object_at(*found, {"Options"}).size() != options.size() ||
+        std::ranges::any_of(options, [&found](const auto& option) {
+          return string_at(*found, {"Options", option.first}) != option.second;
+        }))
+      return fail(Code::kConflict, fmt::format("the volume {} exists with other driver_opts, and cannot "
+                                               "change them: give the new one another name",
+                                               volume.value.text_of("name")));
+  }
+  return {};
+}
+
 class DataQuestionFinder {
  public:
   DataQuestionFinder(const compose::Context& ctx, const Candidate& candidate)
@@ -183,6 +204,7 @@ class DataQuestionFinder {
 
 Result<> check_data_is_kept(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_volumes_are_converted(ctx, candidate));
+  TRYV(check_volume_edits(ctx, candidate));
   return check_move(ctx, candidate);
 }
 

@@ -4,8 +4,8 @@
 
 namespace panal::home {
 
-// Fails for a move to a node that lacks the data or the settings, and for a cluster volume that has not been
-// converted.
+// Fails for a move to a node that lacks the data or the settings, and for an existing volume that differs
+// from its edited definition or has not been converted.
 Result<> check_data_is_kept(const compose::Context& ctx, const Candidate& candidate);
 std::vector<std::string> find_data_questions(const compose::Context& ctx, const Candidate& candidate);
 

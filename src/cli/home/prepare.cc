@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/path.h"
 #include "cli/compose/operations/lifecycle.h"
@@ -32,6 +33,24 @@ std::string find_owner_home(const std::string& directory) {
 std::string read_host_name() {
   std::array<char, 256> name{};
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+Result<> check_can_start(const YamlEntry& service, const compose::ServicePlace& place) {
+  for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items)
+    if (std::error_code error; mount.text_of("type") == "bind" &&
+                               std::filesystem::is_symlink(mount.text_of("source"), error) &&
+                               !std::filesystem::exists(mount.text_of("source"), error))
+      return fail(Code::kNotFound, "service " + service.key + " mounts " + mount.text_of("source") +
+                                       ", which is a link to nothing");
+  const YamlNode* replicas = compose::find_path(service.value, {"deploy", "replicas"});
+  for (const YamlNode& port : compose::field_or_empty(service.value, "ports").items)
+    if (replicas && compose::to_integer(*replicas) > 1 &&
+        parse_int(port.text_of("published")).value_or(0) > 0)
+      return fail(Code::kInvalid,
+                  "the containers of service " + service.key + " cannot all publish port " +
+                      port.text_of("published") + " on one node" +
+                      (place.reason.empty() ? "" : ", where they stay because " + place.reason));
+  return {};
 }
 
 class Preparer {
@@ -202,6 +221,7 @@ class Preparer {
       names.push_back(service.key);
       TRYV(compose::check_supported_fields(service.value, service.key));
       TRYV(compose::check_startable(project_, service.key));
+      TRYV(check_can_start(service, out_.places.services.at(service.key)));
       warn_about_absent_files(service);
       for (const std::string& key : compose::volume_keys_of(service.value))
         if (const YamlNode& volume = compose::field_or_empty(project_.section("volumes"), key);

@@ -43,8 +43,11 @@ Result<std::string> SentFiles::find_content(const std::string& path) {
   const std::string& version = versions_.at(path);
   const std::string relative = prefix_ + path.substr(root().size() + 1), digest = compose::digest_of(version);
   if (version == compose::kOpaqueVersion)
-    return fail(Code::kTooLarge, fmt::format("cannot send {}: it must be a readable file of at most {} MiB",
-                                             relative, kMaxFileBytes >> 20));
+    return fail(
+        Code::kTooLarge,
+        fmt::format(
+            "cannot send {}: it must be a readable file of at most {} MiB, or an initialized submodule",
+            relative, kMaxFileBytes >> 20));
   if (const auto sent = upload_.contents.find(digest); sent != upload_.contents.end()) {
     std::string content = base64_decode(sent->second).value_or("");
     if (sha256_hex(content) == digest) return content;
@@ -130,6 +133,19 @@ void SentFiles::add_mounted(const std::string& source, std::vector<std::string>&
           {path, {.version = versions_.at(path), .is_seed = !upload_.is_git || is_placeholder(path)}});
 }
 
+// Without an earlier version, it is unknown whether the sender or the container has changed such a file.
+void SentFiles::keep_files_of_containers(const compose::Project& project) {
+  if (!upload_.is_git) return;
+  for (const YamlEntry& service : project.section("services").entries)
+    for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items) {
+      if (mount.text_of("type") != "bind" || compose::is_enabled(mount, "read_only")) continue;
+      for (const std::string& path : list_below(clean_absolute_path(mount.text_of("source"))))
+        if (const std::string found = ledger_.files.contains(path) ? "" : read_disk_file(path).version;
+            !found.empty() && found != versions_.at(path) && !store_.is_sent_version(path, found))
+          target_.manifest.insert({path, {.version = versions_.at(path), .is_seed = true}});
+    }
+}
+
 Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
   std::set<std::string> mounted, built;
   for (const YamlEntry& service : project.section("services").entries) {
@@ -137,6 +153,7 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
                       std::inserter(mounted, mounted.end()));
     std::ranges::move(compose::list_build_paths(project, service.value), std::inserter(built, built.end()));
   }
+  keep_files_of_containers(project);
   for (const std::string& source : mounted) add_mounted(source, warnings);
   const auto is_mounted = [&](const std::string& path) {
     return std::ranges::any_of(mounted, [&](const std::string& source) {

@@ -38,6 +38,7 @@ class SentFiles {
   std::vector<std::string> list_below(const std::string& path) const;
   // Returns the sent files at or below the path, with the links on the way and what they lead to.
   std::set<std::string> list_reachable(const std::string& path) const;
+  void keep_files_of_containers(const compose::Project& project);
   void add_mounted(const std::string& source, std::vector<std::string>& warnings);
   Result<std::string> find_content(const std::string& path);
   std::string encode(bool is_seed) const;

@@ -185,6 +185,24 @@ class AtHomeTest(ProjectCase):
         self.assertIn("recreate container", shop.deploy().check().out)
         self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site.conf", "/data/orders", "/passwords").out.strip(), "2restoredsecret")
 
+    def test_what_cannot_take_effect_is_refused_before_a_container_stops(self):
+        def volumes(device):
+            shop.write(device + "/orders", "")
+            return {"volumes": {"data": {"driver_opts": {"type": "none", "o": "bind", "device": "./" + device}}}}
+
+        shop = self.copy()
+        shop.describe(volumes("small"), db=service(volumes=["data:/data"]))
+        shop.deploy().check()
+        before = runs(self.manager)
+        shop.describe(volumes("large"), db=service(volumes=["data:/data"]))
+        self.assertFails(shop.deploy("--yes"), "shop_data exists with other driver_opts")
+        os.symlink("/absent/disk", shop.path("link"))
+        shop.describe(db=service(volumes=["./link:/data"]))
+        self.assertFails(shop.deploy("--yes"), "a link to nothing")
+        shop.describe(db=service(deploy={"replicas": 2}, volumes=["./small:/data"], ports=["8080:80"]))
+        self.assertFails(shop.deploy("--yes"), "cannot all publish port 8080", "because it uses the bind mount")
+        self.assertEqual(runs(self.manager), before)
+
     def test_likely_mistakes_need_an_answer(self):
         shop = self.copy()
         shop.describe(db=service(volumes=["${DATA:-./data}:/data"]), debug=service(profiles=["debug"]))

@@ -143,6 +143,23 @@ class FromElsewhereTest(ProjectCase):
         self.assertFails(laptop.deploy(), "returns to revision 1", code=2)
         self.assertEqual(self.manager.exec("shop-web-1", "cat", "/conf/site").out.strip(), "file")
 
+    def test_a_containers_own_edit_and_an_absent_submodule_stay(self):
+        server, laptop = self.copy(), self.copy(3)
+        for copy, settings in ((server, "written by the application"), (laptop, "template")):
+            copy.describe(web=service(volumes=["./data:/data"]))
+            copy.write("data/settings", settings)
+        server.deploy().check()
+        theme = self.copy(3, "/home/user/shop/data/theme")
+        theme.write("style.css", "style")
+        theme.commit()
+        laptop.write(".gitmodules", '[submodule "theme"]\npath = data/theme\nurl = ./data/theme\n')
+        laptop.commit()
+        laptop.run("git", "submodule", "init").check()
+        self.assertIn("data/settings differs from your copy", laptop.deploy("--yes").check().err)
+        laptop.run("git", "clone", "-q", ".", "/home/user/pipeline/shop").check()
+        self.assertFails(self.copy(3, "/home/user/pipeline/shop").deploy("--yes"), "cannot send data/theme")
+        self.assertEqual((server.read("data/settings"), server.read("data/theme/style.css")), ("written by the application", "style"))
+
     def test_without_git_it_builds_and_writes_mounts_only_where_they_are_absent(self):
         laptop = self.copy(3)
         built = {**service(volumes=["./data:/data"], environment={"KEY": "${KEY}"}), "build": "app"}
