@@ -79,6 +79,9 @@ class Reference:
         roles = previous.roles_that_mount({path for path, _ in release.mounted.items() ^ previous.mounted.items()})
         if "db" in roles:
             roles |= {role for role in previous.enabled_roles() if previous.shares_namespace(role)}
+        if release.model.content != previous.model.content:  # Compose recreates these, but only if they run.
+            roles = {role for role in roles if not previous.model.services[role].has_config or role not in release.model.services
+                     or not release.model.services[role].has_config}
         return {previous.name_of(role) for role in roles}
 
 
