@@ -3,7 +3,8 @@
 #pragma once
 #include "client/client.h"
 #include "model/alerts.h"
-#include "model/backups.h"
+#include "model/backup_selection.h"
+#include "model/backup_setup.h"
 
 namespace panal::client {
 

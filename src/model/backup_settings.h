@@ -35,8 +35,8 @@ struct BackupSettings {
   std::string writer;
   // The backups of these writers, up to these sequence numbers, also count as this swarm's.
   std::map<std::string, int64_t> inherited;
-  WallTime restored_at;         // Releases before 0.15.0 inherit the backups before this time instead.
-  bool includes_binds = false;  // all writable bind mounts
+  WallTime restored_at;  // Releases before 0.15.0 inherit the backups before this time instead.
+  BackupCoverage coverage;
   bool pauses_writers = false;  // of an item that has no label
   bool is_paused = false;
   // A user's request increments one of these. BackupState has those that were carried out.
@@ -68,7 +68,7 @@ void fields(A& a, BackupSettings& s) {
   a.opt("RequestedCheck", s.requested_check);
   a("CheckPercent", s.check_percent);
   a.opt("Inherited", s.inherited);
-  a.opt("AllBindMounts", s.includes_binds);
+  fields(a, s.coverage);
   a.opt("PauseWriters", s.pauses_writers);
   a.opt("RequestedRemoval", s.requested_removal);
   a.opt("Removal", s.removal);

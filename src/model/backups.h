@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "model/backup_coverage.h"
 #include "model/enum_names.h"
 
 namespace panal {
@@ -100,6 +101,8 @@ struct BackupItem {
   bool is_uncovered = false;             // A restore lists it only because a surviving node has it.
   std::string real_path;                 // set if the host path has a symbolic link
   std::vector<ParentDirectory> parents;  // of the host path, the nearest first
+  bool is_anonymous = false;             // Its container has created the volume, and it has a random name.
+  bool is_spool = false;                 // Its label says that the files are only passing through.
 
   // Whether several nodes can have different items of this name.
   bool is_per_node() const {
@@ -264,7 +267,8 @@ struct BackupStatus {
   WallTime next;  // when a backup is due
   BackupState state;
   RestoreState restore;
-  bool includes_binds = false, pauses_writers = false;
+  BackupCoverage coverage;
+  bool pauses_writers = false;
 };
 
 // ---- Requests
@@ -274,46 +278,6 @@ struct BackupLocation {
   std::string target;
   std::string credentials;  // the content of the user's file
   std::string key;
-};
-
-// Empty fields keep their values.
-struct BackupSetup {
-  BackupLocation location;  // With a key, the target's backups are continued.
-  std::string keep, schedule, time_zone;
-  std::string bind_mounts;  // "all" or "labeled"
-  std::string consistency;  // "pause" or "live"
-};
-
-struct BackupSetupResult {
-  std::string key;  // only for the first target
-  std::vector<std::string> warnings, uncovered;
-};
-
-// Selects a backup, and in it what to restore.
-struct BackupSelection {
-  BackupLocation location;
-  std::string id;
-  WallTime before;         // Without an ID, the newest backup up to this time is selected; zero: any time.
-  std::string name, node;  // of a volume or a bind mount
-  std::string new_name;    // to which it is restored
-  std::string path;        // of a file in it
-  std::string listen, advertise, data_path;  // for a whole swarm, as in `swarm init`
-  std::string destination;                   // the node to restore on
-  bool includes_group = false;               // The other items of the same owners are restored, too.
-  std::vector<std::string> survivors;        // the names of the nodes that will return with their data
-  bool is_rehearsal = false;
-};
-
-struct VolumeRestoreResult {
-  std::string name, node;
-  WallTime time;
-  std::string saved_as;  // the snapshot or volume that has the previous data
-  std::string warning;   // what the restored files lack
-};
-
-struct ItemsRestoreResult {
-  std::vector<VolumeRestoreResult> items;
-  std::vector<std::string> notes;
 };
 
 // Names the items to forget, or the backups to delete.

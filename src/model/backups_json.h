@@ -61,6 +61,8 @@ void fields(A& a, BackupItem& i) {
   a.opt("RealPath", i.real_path);
   a.opt("Parents", i.parents);
   optional_time_field(a, "FullyReadAt", i.fully_read);
+  a.opt("Anonymous", i.is_anonymous);
+  a.opt("Spool", i.is_spool);
 }
 template <class A>
 void fields(A& a, BackupNode& n) {
@@ -192,7 +194,7 @@ void fields(A& a, BackupStatus& s) {
   optional_time_field(a, "NextAt", s.next);
   a("State", s.state);
   a("Restore", s.restore);
-  a.opt("AllBindMounts", s.includes_binds);
+  fields(a, s.coverage);
   a.opt("PauseWriters", s.pauses_writers);
 }
 template <class A>
@@ -200,51 +202,6 @@ void fields(A& a, BackupLocation& l) {
   a.opt("Target", l.target);
   a.opt("Credentials", l.credentials);
   a.opt("Key", l.key);
-}
-template <class A>
-void fields(A& a, BackupSetup& s) {
-  fields(a, s.location);
-  a.opt("Keep", s.keep);
-  a.opt("Schedule", s.schedule);
-  a.opt("TimeZone", s.time_zone);
-  a.opt("BindMounts", s.bind_mounts);
-  a.opt("Consistency", s.consistency);
-}
-template <class A>
-void fields(A& a, BackupSetupResult& r) {
-  a("Key", r.key);
-  a("Warnings", r.warnings);
-  a.opt("Uncovered", r.uncovered);
-}
-template <class A>
-void fields(A& a, BackupSelection& s) {
-  fields(a, s.location);
-  a.opt("ID", s.id);
-  optional_time_field(a, "Before", s.before);
-  a.opt("Name", s.name);
-  a.opt("Node", s.node);
-  a.opt("NewName", s.new_name);
-  a.opt("Path", s.path);
-  a.opt("ListenAddr", s.listen);
-  a.opt("AdvertiseAddr", s.advertise);
-  a.opt("DataPathAddr", s.data_path);
-  a.opt("ToNode", s.destination);
-  a.opt("Group", s.includes_group);
-  a.opt("Survivors", s.survivors);
-  a.opt("Rehearsal", s.is_rehearsal);
-}
-template <class A>
-void fields(A& a, VolumeRestoreResult& r) {
-  a("Name", r.name);
-  a("Node", r.node);
-  optional_time_field(a, "Time", r.time);
-  a("Previous", r.saved_as);
-  a.opt("Warning", r.warning);
-}
-template <class A>
-void fields(A& a, ItemsRestoreResult& r) {
-  a("Items", r.items);
-  a("Notes", r.notes);
 }
 template <class A>
 void fields(A& a, BackupRemoval& r) {

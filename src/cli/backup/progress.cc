@@ -96,8 +96,9 @@ void print_backup_status(const BackupStatus& status) {
   };
   row("Target:", status.target);
   row("Schedule:", fmt::format("{} ({}), keeping {}", status.schedule, status.time_zone, status.keep));
-  row("Settings:", fmt::format("--bind-mounts {} --consistency {}", status.includes_binds ? "all" : "labeled",
-                               status.pauses_writers ? "pause" : "live"));
+  row("Settings:",
+      fmt::format("--bind-mounts {} --consistency {}", status.coverage.includes_binds ? "all" : "labeled",
+                  status.pauses_writers ? "pause" : "live"));
   if (state.last.finished != WallTime{})
     row("Last backup:", age_text(state.last.started) + ", " + describe_attempt(state.last));
   if (!state.last.is_complete() && (status.restore.backup_id.empty() || state.last_complete != WallTime{}))

@@ -4,6 +4,28 @@
 
 namespace panal::cli {
 
+inline constexpr Flag kBackupRestoreFlags[] = {
+    {"advertise-addr", 0, FlagType::kString,
+     "Address that other nodes use to reach this node (IP or INTERFACE, with an optional :PORT)"},
+    {"data-path-addr", 0, FlagType::kString,
+     "IP address or interface for overlay network traffic (default: the advertised address)"},
+    {"group", 0, FlagType::kBool, "Also restore the other volumes of the tasks and containers of --volume"},
+    {"listen-addr", 0, FlagType::kString,
+     "Address to listen on for swarm management traffic (IP or INTERFACE, with an optional :PORT)"},
+    {"node", 0, FlagType::kString,
+     "Node whose copy of --volume to use, or the lost node that --to-node replaces"},
+    {"output", 'o', FlagType::kString, "Write the file of --path here instead of to stdout"},
+    {"path", 0, FlagType::kString, "Write only this file of --volume, or this directory as a tar archive"},
+    {"surviving", 0, FlagType::kStringList,
+     "Node that will join again with its data, which then wins over the backup"},
+    {"test", 0, FlagType::kBool,
+     "Test the restore without alerts, certificate orders, scheduled jobs or backups"},
+    {"to", 0, FlagType::kString, "Restore --volume as another volume, or into an empty directory"},
+    {"to-node", 0, FlagType::kString, "Restore on this node (default: where the service looks for --volume)"},
+    {"volume", 0, FlagType::kString,
+     "Restore only this volume, the bind mount with this path, or the item with this ID"},
+};
+
 Result<int> restore_backup(Session& session);
 
 }  // namespace panal::cli

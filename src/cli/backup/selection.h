@@ -1,7 +1,7 @@
 // Reads the flags with which the commands of `panal backup` name a target and a backup.
 #pragma once
 #include "cli/command/session.h"
-#include "model/backups.h"
+#include "model/backup_selection.h"
 
 namespace panal::cli {
 

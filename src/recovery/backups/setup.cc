@@ -25,7 +25,7 @@ Result<BackupStatus> read_backup_status(const BackupContext& context) {
                       .is_paused = settings.is_paused,
                       .state = read_backup_state(objects.table(), settings.target.url),
                       .restore = std::move(restore),
-                      .includes_binds = settings.includes_binds,
+                      .coverage = settings.coverage,
                       .pauses_writers = settings.pauses_writers};
   for (const ItemDecision& decision : read_decisions(objects))
     std::erase_if(status.state.vanished, [&decision](const BackupItem& item) {
@@ -69,7 +69,7 @@ static Result<> apply_flags(const BackupSetup& setup, BackupSettings& settings) 
     return fail(Code::kInvalid, "--bind-mounts must be all or labeled");
   if (!consistency.empty() && consistency != "pause" && consistency != "live")
     return fail(Code::kInvalid, "--consistency must be pause or live");
-  if (!binds.empty()) settings.includes_binds = binds == "all";
+  if (!binds.empty()) settings.coverage.includes_binds = binds == "all";
   if (!consistency.empty()) settings.pauses_writers = consistency == "pause";
   TRYV(parse_keep(settings.keep));
   return check_schedule(settings);

@@ -1,6 +1,7 @@
 // The user's commands that change or read the settings of backups. They work on any manager, and outside a
 // swarm.
 #pragma once
+#include "model/backup_setup.h"
 #include "recovery/backups/context.h"
 
 namespace panal {

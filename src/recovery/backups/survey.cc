@@ -28,7 +28,7 @@ static ServiceLabels find_service_labels(const Store& store) {
 }
 
 NodeRequest make_list_request(const BackupContext& context, const BackupSettings& settings) {
-  NodeRequest request{.operation = "list", .includes_binds = settings.includes_binds};
+  NodeRequest request{.operation = "list", .coverage = settings.coverage};
   if (settings.target.is_directory()) request.target.url = settings.target.url;
   if (const Store* store = context.objects.store()) {
     request.service_labels = find_service_labels(*store);

@@ -115,7 +115,7 @@ class BindSelector {
         report(container, line("it is a system path"));
     } else if (overlaps_target(source)) {
       report(container, line("it has the backups themselves"));
-    } else if (request_.includes_binds && mount.rw) {
+    } else if (request_.coverage.includes_binds && mount.rw) {
       selection_.included[name];
     } else if (!is_ended_task(container)) {
       selection_.left_out[name] = line(

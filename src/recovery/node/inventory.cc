@@ -71,7 +71,7 @@ class InventoryBuilder {
       if (ledger_.contains(name)) ledger_[name].real_path.clear();
     for (const BackupItem& item : request_.known)
       if (std::string path = item.host_path(); !path.empty() && ledger_[item.name].real_path.empty())
-        ledger_[item.name] = {.real_path = std::move(path), .is_labeled = !request_.includes_binds};
+        ledger_[item.name] = {.real_path = std::move(path), .is_labeled = !request_.coverage.includes_binds};
     for (const auto& [name, inclusion] : binds_.included) {
       ledger_[name].is_labeled |= inclusion.is_labeled;
       ledger_[name].is_replaceable = !inclusion.is_writable;
@@ -172,7 +172,7 @@ class InventoryBuilder {
       row.real_path = (co_await users_.resolve_bind(engine_, path, /*remembered=*/"", kInventoryShareTimeout))
                           .value_or(row.real_path);
     const bool has_new_link = row.real_path != path && row.real_path != earlier_real_path;
-    const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.includes_binds;
+    const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.coverage.includes_binds;
     if (!is_switched_off) binds_.left_out.erase(item.name);
     if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
 

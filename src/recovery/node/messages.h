@@ -8,36 +8,6 @@
 
 namespace panal {
 
-// On a container or a service. The value lists the bind mounts to back up, by source or target.
-inline constexpr const char* kBackupBindsLabel = "panal.backup.binds";
-// On a container or a service. The value is the longest time for which a backup may suspend it.
-inline constexpr const char* kBackupMaxPauseLabel = "panal.backup.max-pause";
-
-// kBackupLabel and the labels above, for the services that have any, by name.
-using ServiceLabels = std::map<std::string, std::map<std::string, std::string>>;
-
-// What one node has. An item has no repository or copy yet.
-struct NodeInventory {
-  struct Entry {
-    BackupItem item;
-    bool is_skipped = false;  // by its label
-    bool is_replica = false;  // Then the item's time is that of the replica's data.
-    // For an image.
-    bool is_in_registry = false, is_peer_copy = false;
-    int64_t platform_count = 0;
-    // Deployments replace such a host path, so a new one is the same item.
-    bool is_replaceable = false;
-    bool is_switched_off = false;  // It is skipped because the setting for all bind mounts has ended.
-    bool is_unlisted = false;      // The copy of a cluster volume is from before this swarm.
-  };
-  std::vector<Entry> entries;
-  std::vector<std::string> uncovered;
-  std::string machine;                // See BackupNode.
-  std::vector<BackupItem> discarded;  // what a person has removed by name; `copy.time` says when
-  int64_t container_count = 0;
-  std::string containers;
-};
-
 struct Transfer {
   BackupItem item;  // An upload has the previous copy, if any.
   std::string password;
@@ -50,7 +20,8 @@ struct NodeRequest {
   BackupTarget target;
   std::string writer;
   std::vector<Transfer> transfers;  // A download has one, or the cluster volumes of a group.
-  bool includes_binds = false, pauses_writers = false;  // See BackupSettings.
+  BackupCoverage coverage;
+  bool pauses_writers = false;  // See BackupSettings.
   // list: the node's items in the previous backup, and the names of those that a person has forgotten.
   std::vector<BackupItem> known;
   std::vector<std::string> forgotten;
@@ -92,18 +63,6 @@ inline std::string limit_node_text(const std::string& text) {
 using SendReply = std::function<Task<Result<>>(NodeReply)>;
 
 template <class A>
-void fields(A& a, NodeInventory::Entry& e) {
-  a("Item", e.item);
-  a.opt("Skipped", e.is_skipped);
-  a.opt("Replica", e.is_replica);
-  a.opt("InRegistry", e.is_in_registry);
-  a.opt("PeerCopy", e.is_peer_copy);
-  a.opt("Platforms", e.platform_count);
-  a.opt("Replaceable", e.is_replaceable);
-  a.opt("SwitchedOff", e.is_switched_off);
-  a.opt("Unlisted", e.is_unlisted);
-}
-template <class A>
 void fields(A& a, Transfer& t) {
   a("Item", t.item);
   a("Password", t.password);
@@ -116,7 +75,7 @@ void fields(A& a, NodeRequest& r) {
   a("Target", r.target);
   a.opt("Writer", r.writer);
   a.opt("Transfers", r.transfers);
-  a.opt("AllBindMounts", r.includes_binds);
+  fields(a, r.coverage);
   a.opt("PauseWriters", r.pauses_writers);
   a.opt("Known", r.known);
   a.opt("Forgotten", r.forgotten);
@@ -130,17 +89,12 @@ void fields(A& a, NodeRequest& r) {
 }
 template <class A>
 void fields(A& a, NodeReply& r) {
-  a.opt("Entries", r.inventory.entries);
-  a.opt("Uncovered", r.inventory.uncovered);
+  fields(a, r.inventory);
   a.opt("Index", r.index);
   a("Copy", r.copy);
   a.opt("Error", r.error);
   a.opt("SavedAs", r.saved_as);
   a.opt("Warning", r.warning);
-  a.opt("Machine", r.inventory.machine);
-  a.opt("Discarded", r.inventory.discarded);
-  a.opt("ContainerCount", r.inventory.container_count);
-  a.opt("Containers", r.inventory.containers);
   a.opt("Origin", r.origin);
   a.opt("SavedOrigin", r.saved_origin);
   a.opt("KeptOriginal", r.has_kept_original);

@@ -1,6 +1,6 @@
 // Decides which copies a command means, and on which node of a running swarm they belong. It does no I/O.
 #pragma once
-#include "model/backups.h"
+#include "model/backup_selection.h"
 #include "store/store.h"
 
 namespace panal {

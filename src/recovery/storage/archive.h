@@ -2,6 +2,7 @@
 // swarm's state. Every item has a repository of its own, whose password is derived from the recovery key, so
 // a node that gets one password can read nothing else.
 #pragma once
+#include "model/backup_selection.h"
 #include "recovery/storage/repository.h"
 
 namespace panal {

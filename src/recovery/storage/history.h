@@ -2,6 +2,7 @@
 // Each list is in the order of the sequence numbers.
 #pragma once
 #include "base/result.h"
+#include "model/backup_selection.h"
 #include "model/backup_settings.h"
 
 namespace panal {

@@ -86,15 +86,18 @@ class Repository {
   Task<Result<>> remove(std::vector<std::string> snapshots);
   Task<Result<>> check(int percent_of_data);
 
+  // For commands that need no lock.
+  Task<Result<>> run(ResticJob job, Sink output, Producer input = nullptr);
+  // Runs `restic restore` with the arguments of the job.
+  Task<Result<>> restore_and_sync(ResticJob job);
+
  private:
   std::string cache_dir() const { return host_.cache_dir + "/" + access_.name; }
   Result<ResticJob> complete(ResticJob job) const;
-  Task<Result<>> run(ResticJob job, Sink output, Producer input = nullptr);
   Task<Result<>> run_locked(ResticJob job, Sink output, Producer input = nullptr);
   Task<Result<std::string>> run_briefly(ResticJob job);
   Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
   Task<Result<std::string>> restore(ResticJob job);
-  Task<Result<>> restore_and_sync(ResticJob job);
   Task<void> change_reserve(const char* command);
   Task<Result<>> remove_with_little_space(std::vector<std::string> snapshots);
 

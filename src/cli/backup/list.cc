@@ -1,0 +1,67 @@
+#include "cli/backup/list.h"
+
+#include "cli/backup/selection.h"
+#include "cli/format/list.h"
+#include "cli/format/values.h"
+
+namespace panal::cli {
+
+Result<int> list_offsite_backups(Session& session) {
+  TRY(const BackupLocation location, location_from(session));
+  TRY(const auto backups, client::BackupApi(session.client).list(location));
+  std::vector<JsonObject> rows;
+  rows.reserve(backups.size());
+  for (const BackupSummary& backup : backups)
+    rows.push_back({{"CreatedAt", format_local_rfc3339(backup.time)},
+                    {"ID", backup.id},
+                    {"Items", std::to_string(backup.item_count)},
+                    {"Size", format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)},
+                    {"State", backup.is_damaged    ? "damaged"
+                              : backup.is_complete ? "complete"
+                                                   : "partial"},
+                    {"Writer", backup.writer + (backup.is_foreign ? " (another swarm)" : "")}});
+  const ListSpec list_spec{.go_type = "*backup.backupContext",
+                           .columns = {{"ID", "ID"},
+                                       {"CREATED AT", "CreatedAt"},
+                                       {"STATE", "State"},
+                                       {"ITEMS", "Items"},
+                                       {"SIZE", "Size"},
+                                       {"WRITER", "Writer"}}};
+  return print_list(session, list_spec, rows);
+}
+
+Result<int> show_backup(Session& session) {
+  TRY(const BackupSelection selection, selection_from(session));
+  TRY(const BackupManifest manifest, client::BackupApi(session.client).show(selection));
+  std::vector<JsonObject> rows;
+  rows.reserve(manifest.items.size());
+  for (const BackupItem& item : manifest.items)
+    rows.push_back(
+        {{"CopiedAt", item.copy.snapshot.empty() ? "no copy" : format_local_rfc3339(item.copy.time)},
+         {"ID", item.id},
+         {"Kind", name_of(item.kind)},
+         {"Name", item.name.substr(0, item.name.find("@sha256:"))},
+         {"Node", item.node},
+         {"Repository", item.repository},
+         {"Size", format_size(static_cast<double>(item.copy.size_bytes), /*digits=*/3)},
+         {"Snapshot", item.copy.snapshot.substr(0, 8)},
+         {"Vanished", name_of(item.loss)}});
+  const ListSpec list_spec{.go_type = "*backup.itemContext",
+                           .columns = {{"KIND", "Kind"},
+                                       {"NAME", "Name"},
+                                       {"NODE", "Node"},
+                                       {"COPIED AT", "CopiedAt"},
+                                       {"SIZE", "Size"},
+                                       {"ID", "ID"},
+                                       {"VANISHED", "Vanished"}},
+                           .extra_columns = {{"REPOSITORY", "Repository"}, {"SNAPSHOT", "Snapshot"}},
+                           .quiet_field = "Name"};
+  TRYV(print_list(session, list_spec, rows));
+  for (const BackupGap& gap : manifest.gaps)
+    print_error("Missing: " + escape_control_characters(gap.message));
+  for (const std::string& text : manifest.uncovered)
+    print_error("Not covered: " + escape_control_characters(text));
+  return 0;
+}
+
+}  // namespace panal::cli
