@@ -12,6 +12,7 @@
 #include "recovery/node/standalone.h"
 #include "recovery/rehearsal_report.h"
 #include "recovery/restore/problems.h"
+#include "sys/backup/tree_reader.h"
 #include "sys/disk/read_path_facts.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -41,7 +42,8 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
               options.data_root,
               options.exec_root,
               deps.system_info.id,
-              read_path_facts},
+              read_path_facts,
+              read_live_tree},
       objects_(loop, deps.swarm),
       backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },

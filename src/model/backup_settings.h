@@ -84,6 +84,10 @@ struct ItemDecision {
   // The `local` volume to which the restore has moved the previous data.
   std::string saved_as;
   DataOrigin saved_origin;
+  bool is_declined = false;  // The user has chosen another copy for its place.
+  // Of what was restored, in case the newest backup no longer lists that item.
+  BackupKind kind = BackupKind::kLocalVolume;
+  std::string name;
 
   bool operator==(const ItemDecision&) const = default;
 };
@@ -103,6 +107,9 @@ void fields(A& a, ItemDecision& d) {
   a.opt("Origin", d.origin);
   a.opt("SavedAs", d.saved_as);
   a.opt("SavedOrigin", d.saved_origin);
+  a.opt("Declined", d.is_declined);
+  a.opt("Kind", d.kind);
+  a.opt("Name", d.name);
 }
 template <class A>
 void fields(A& a, BackupDecisions& d) {

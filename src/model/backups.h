@@ -3,6 +3,7 @@
 #pragma once
 #include <array>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,6 +77,15 @@ inline bool from_name(std::string_view name, DataLoss& loss) {
 // Returns a predicate, such as "has become empty".
 std::string_view describe(DataLoss loss);
 
+// Why the last copy of a vanished item is kept without a report. See recovery/backups/loss_report.h.
+enum class SupersededBy { kNothing, kContent, kRestore, kLabel };
+inline constexpr std::array<std::string_view, 4> kSupersededByNames = {"", "content", "restore", "label"};
+inline std::string_view name_of(SupersededBy cause) { return kSupersededByNames[static_cast<size_t>(cause)]; }
+inline bool from_name(std::string_view name, SupersededBy& cause) {
+  if (!find_enum(kSupersededByNames, name, cause)) cause = SupersededBy::kNothing;
+  return true;
+}
+
 // A volume, a bind mount or an image in a backup.
 struct BackupItem {
   BackupKind kind = BackupKind::kLocalVolume;
@@ -103,12 +113,15 @@ struct BackupItem {
   std::vector<ParentDirectory> parents;  // of the host path, the nearest first
   bool is_anonymous = false;             // Its container has created the volume, and it has a random name.
   bool is_spool = false;                 // Its label says that the files are only passing through.
+  SupersededBy superseded_by = SupersededBy::kNothing;
 
   // Whether several nodes can have different items of this name.
   bool is_per_node() const {
     return kind == BackupKind::kLocalVolume || kind == BackupKind::kBind || is_node_image;
   }
   bool has_vanished() const { return loss != DataLoss::kNone; }
+  bool is_superseded() const { return superseded_by != SupersededBy::kNothing; }
+  bool is_lost() const { return has_vanished() && !is_superseded(); }
   bool has_copy() const { return !copy.snapshot.empty(); }
   // Whether the copy has anything that could be lost.
   bool has_data() const;
@@ -254,6 +267,8 @@ struct RestoreState {
   std::vector<std::string> notes;  // what else the user should know
   bool is_rehearsal = false;
   bool is_rollback = false;  // The user has chosen the backup, so it also replaces newer data.
+  // The items that the user has chosen over another copy, and over the data that their node has.
+  std::set<std::string> chosen_ids, replacing_ids;
 
   // A node that has no successor does not count.
   bool has_ended() const;

@@ -63,6 +63,7 @@ void fields(A& a, BackupItem& i) {
   optional_time_field(a, "FullyReadAt", i.fully_read);
   a.opt("Anonymous", i.is_anonymous);
   a.opt("Spool", i.is_spool);
+  a.opt("SupersededBy", i.superseded_by);
 }
 template <class A>
 void fields(A& a, BackupNode& n) {
@@ -183,6 +184,8 @@ void fields(A& a, RestoreState& r) {
   a.opt("Notes", r.notes);
   a.opt("Rehearsal", r.is_rehearsal);
   a.opt("Rollback", r.is_rollback);
+  a.opt("Chosen", r.chosen_ids);
+  a.opt("Replacing", r.replacing_ids);
 }
 template <class A>
 void fields(A& a, BackupStatus& s) {

@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "doctor/causes.h"
+#include "recovery/backups/content_check.h"
 #include "recovery/backups/item_records.h"
+#include "recovery/backups/loss_report.h"
 #include "recovery/backups/survey.h"
 #include "recovery/state/swarm_backup.h"
 #include "recovery/storage/history.h"
@@ -64,6 +66,9 @@ class BackupRun {
     CO_TRYV(check_not_cancelled());
     // An upload may have failed because the target hangs, and only list() gives up on that.
     if (has_failed_upload_) CO_TRYV(co_await archive_.list());
+    const std::vector<size_t> continued =
+        co_await find_continued_items(context_, archive_, previous, plan_.manifest);
+    supersede_items(continued, plan_.manifest);
     for (BackupItem& item : plan_.manifest.items)
       if (item.id.empty()) item.id = hex(context_.entropy.bytes(kItemIdLength / 2));
     auto id = co_await archive_.add(plan_.manifest, std::move(swarm));

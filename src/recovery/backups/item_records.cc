@@ -10,65 +10,112 @@ ItemPlace place_of(const BackupItem& item) {
   return {item.kind, item.name, item.is_per_node() ? item.node_id : ""};
 }
 
-static void follow_replaced_data(const ItemDecision& restore, BackupItem& replaced) {
-  if (replaced.has_vanished() || replaced.origin != restore.origin || replaced.kind == BackupKind::kImage)
-    return;
-  if (restore.saved_origin == DataOrigin{}) {
-    replaced.loss = DataLoss::kOverwritten;
-    return;
-  }
-  replaced.name = restore.saved_as;
-  replaced.origin = restore.saved_origin;
-  replaced.owners.clear();
-}
+namespace {
 
-// A machine that has joined again has a new node ID, and its records still have the former one. Only the
-// origin shows that the restore has replaced their data.
-static void follow_data_of_former_nodes(const ItemDecision& restore, const BackupItem& restored,
-                                        const Store* store, const std::map<ItemPlace, BackupItem*>& current) {
-  if (!restored.is_per_node() || restore.origin == DataOrigin{}) return;
-  for (auto next = current.lower_bound({restored.kind, restored.name, ""}); next != current.end(); ++next) {
-    const auto& [kind, name, node_id] = next->first;
-    if (kind != restored.kind || name != restored.name) break;
-    if (node_id != restored.node_id && !(store && store->node(node_id)))
-      follow_replaced_data(restore, *next->second);
+// Tells the records what restores have done, so that the next backup does not take it for a loss.
+class RestoreFollower {
+ public:
+  RestoreFollower(const Store* store, std::vector<BackupItem>& records) : store_(store) {
+    for (BackupItem& record : records)
+      if (!record.has_vanished()) present_[place_of(record)] = &record;
   }
-}
+
+  // `restored` is null if the newest backup no longer lists the item.
+  void follow(const ItemDecision& restore, BackupItem* restored) {
+    BackupItem place{.kind = restore.kind, .name = restore.name, .node_id = restore.node_id};
+    if (restored) {
+      keep_newer_copy(restore, *restored);
+      if (const auto own = present_.find(place_of(*restored));
+          own != present_.end() && own->second == restored)
+        present_.erase(own);
+      revive(restore, *restored);
+      place = *restored;
+    }
+    if (BackupItem* replaced = std::exchange(present_[place_of(place)], restored))
+      displace(restore, *replaced);
+    if (place.is_per_node()) displace_on_former_nodes(restore, place);
+  }
+
+  std::vector<BackupItem> newer_copies;
+
+ private:
+  static void revive(const ItemDecision& restore, BackupItem& record) {
+    record.node_id = restore.node_id;
+    record.origin = restore.origin;
+    record.loss = DataLoss::kNone;
+    record.superseded_by = SupersededBy::kNothing;
+    record.fully_read = {};
+    for (BackupOwner& owner : record.owners) owner.has_left = false;
+  }
+
+  // The item goes on from an older copy. Its newer one stays, unless the restore has set that data aside.
+  void keep_newer_copy(const ItemDecision& restore, BackupItem record) {
+    const bool is_set_aside = !restore.saved_as.empty() && !record.has_vanished() &&
+                              (!record.is_per_node() || record.node_id == restore.node_id);
+    if (record.copy.snapshot == restore.snapshot || is_set_aside || !record.has_data() ||
+        record.kind == BackupKind::kImage)
+      return;
+    record.id.clear();
+    record.loss = DataLoss::kOverwritten;
+    record.superseded_by = SupersededBy::kRestore;
+    newer_copies.push_back(std::move(record));
+  }
+
+  static void displace(const ItemDecision& restore, BackupItem& replaced) {
+    if (replaced.has_vanished() || replaced.kind == BackupKind::kImage) return;
+    const bool has_same_origin = replaced.origin == restore.origin;
+    if (has_same_origin && restore.saved_origin != DataOrigin{} && replaced.host_path().empty()) {
+      replaced.name = restore.saved_as;
+      replaced.origin = restore.saved_origin;
+      replaced.owners.clear();
+      return;
+    }
+    replaced.loss = has_same_origin ? DataLoss::kOverwritten : DataLoss::kReplaced;
+    replaced.superseded_by = SupersededBy::kRestore;
+  }
+
+  // A machine that has joined again has a new node ID, and its records still have the former one. Only the
+  // origin shows that the restore has replaced their data.
+  void displace_on_former_nodes(const ItemDecision& restore, const BackupItem& place) {
+    if (restore.origin == DataOrigin{}) return;
+    for (auto next = present_.lower_bound({place.kind, place.name, ""}); next != present_.end(); ++next) {
+      const auto& [kind, name, node_id] = next->first;
+      if (kind != place.kind || name != place.name) break;
+      const bool is_former = node_id != place.node_id && !(store_ && store_->node(node_id));
+      if (is_former && next->second && next->second->origin == restore.origin)
+        displace(restore, *next->second);
+    }
+  }
+
+  const Store* const store_;
+  std::map<ItemPlace, BackupItem*> present_;  // The values may be null.
+};
+
+}  // namespace
 
 std::map<std::string, std::vector<std::string>> apply_decisions(const std::vector<ItemDecision>& decisions,
                                                                 const Store* store,
                                                                 BackupManifest& previous) {
   std::map<std::string, BackupItem*> by_id;
-  std::map<ItemPlace, BackupItem*> current;
-  for (BackupItem& item : previous.items) {
-    by_id[item.id] = &item;
-    if (!item.has_vanished()) current[place_of(item)] = &item;
-  }
+  for (BackupItem& item : previous.items) by_id[item.id] = &item;
+  RestoreFollower restores(store, previous.items);
   std::map<std::string, std::vector<std::string>> forgotten;
   std::set<std::string> dropped;
   for (const ItemDecision& decision : decisions) {
     BackupItem* record = by_id[decision.item_id];
-    if (!record) continue;
-    if (decision.is_forgotten) {
+    if (!decision.snapshot.empty()) {
+      restores.follow(decision, record);
+      dropped.erase(decision.item_id);
+    } else if (record && decision.is_forgotten) {
       forgotten[record->node_id].push_back(record->name);
       dropped.insert(record->id);
-    } else if (decision.snapshot.empty()) {
+    } else if (record) {
       if (!record->has_vanished()) record->loss = DataLoss::kNotRestored;
-    } else if (decision.snapshot == record->copy.snapshot) {
-      if (const auto own = current.find(place_of(*record)); own != current.end() && own->second == record)
-        current.erase(own);
-      record->node_id = decision.node_id;
-      record->origin = decision.origin;
-      record->loss = DataLoss::kNone;
-      record->fully_read = {};
-      for (BackupOwner& owner : record->owners) owner.has_left = false;
-      dropped.erase(record->id);
-      if (BackupItem* replaced = std::exchange(current[place_of(*record)], record))
-        follow_replaced_data(decision, *replaced);
-      follow_data_of_former_nodes(decision, *record, store, current);
+      if (decision.is_declined) record->superseded_by = SupersededBy::kRestore;
     }
   }
   std::erase_if(previous.items, [&dropped](const BackupItem& item) { return dropped.contains(item.id); });
+  std::ranges::move(restores.newer_copies, std::back_inserter(previous.items));
   return forgotten;
 }
 
@@ -99,7 +146,8 @@ std::optional<BackupItem> ItemRecords::take(const BackupItem& current, bool is_r
   for (auto [next, end] = records_.equal_range(place_of(current)); next != end;) {
     auto& [record, cause] = next->second;
     cause = compare_origins(record, current.origin, is_replaceable);
-    if (cause == DataLoss::kNone && current.is_empty && record.has_data()) cause = DataLoss::kEmptied;
+    if (cause == DataLoss::kNone && current.is_empty && record.has_data() && !current.is_spool)
+      cause = DataLoss::kEmptied;
     if (record.has_vanished() ? !has_returned(record, current) || std::ranges::count(taken, record.origin) > 0
                               : cause != DataLoss::kNone) {
       ++next;

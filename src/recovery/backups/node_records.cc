@@ -11,25 +11,40 @@ bool is_worker_node(const Store* store, const std::string& node_id) {
   return store && store->node(node_id) && store->node(node_id)->spec.role == NodeRole::kWorker;
 }
 
+// Returns the node that the former one's machine is now, or null. Clones have one machine ID.
+static const NodeSurveyResult* find_machine(
+    const Store* store, const std::multimap<std::string, const NodeSurveyResult*>& by_machine,
+    const std::multimap<std::string, const NodeSurveyResult*>& by_name, const BackupNode& former) {
+  if (!former.machine.empty() && by_machine.count(former.machine) == 1)
+    return by_machine.find(former.machine)->second;
+  for (auto [next, end] = by_name.equal_range(former.name); next != end; ++next) {
+    const NodeSurveyResult* node = next->second;
+    // Older backups lack the machines, and a worker could claim any name.
+    if (former.machine.empty() ? !is_worker_node(store, node->node_id)
+                               : node->inventory->machine == former.machine)
+      return node;
+  }
+  return nullptr;
+}
+
 BackupManifest follow_rejoined_nodes(const Store* store, const std::vector<NodeSurveyResult>& nodes,
                                      BackupManifest previous) {
-  std::map<std::pair<std::string, std::string>, std::string> ids;  // by name and machine
+  std::multimap<std::string, const NodeSurveyResult*> by_machine, by_name;
   for (const NodeSurveyResult& node : nodes) {
     if (!node.inventory) continue;
-    if (!node.inventory->machine.empty()) ids[{node.node, node.inventory->machine}] = node.node_id;
-    // Older backups lack the machines, and a worker could claim any name.
-    if (!is_worker_node(store, node.node_id)) ids[{node.node, ""}] = node.node_id;
+    by_machine.emplace(node.inventory->machine, &node);
+    by_name.emplace(node.node, &node);
   }
+  const auto find_successor = [&](const BackupNode& former) {
+    return store && store->node(former.id) ? nullptr : find_machine(store, by_machine, by_name, former);
+  };
   std::map<std::string, std::string> machines;
   for (const BackupNode& node : previous.nodes) machines[node.id] = node.machine;
   for (BackupItem& item : previous.items)
-    if (const auto id = ids.find({item.node, machines[item.node_id]});
-        id != ids.end() && (!store || !store->node(item.node_id)))
-      item.node_id = id->second;
-  std::erase_if(previous.nodes, [&](const BackupNode& node) {
-    return !node.machine.empty() && ids.contains({node.name, node.machine}) &&
-           (!store || !store->node(node.id));
-  });
+    if (const NodeSurveyResult* node = find_successor({item.node_id, item.node, machines[item.node_id]}))
+      item.node_id = node->node_id;
+  std::erase_if(previous.nodes,
+                [&](const BackupNode& node) { return !node.machine.empty() && find_successor(node); });
   // Releases before 0.15.0 do not mark them.
   for (BackupItem& item : previous.items)
     item.is_node_image |= item.kind == BackupKind::kImage && !previous.has_swarm && !store;

@@ -28,6 +28,7 @@ struct Holder {
     item.node_id = node->node_id;
     item.node = node->node;
     item.loss = DataLoss::kNone;
+    item.superseded_by = SupersededBy::kNothing;
     item.is_node_image = false;
     std::erase_if(item.owners, [](const BackupOwner& owner) { return !owner.service.empty(); });
     return item;
@@ -338,7 +339,7 @@ bool BackupPlan::reads_all_files(size_t index, const std::string& repository) co
 void BackupPlan::record_copy(size_t index, std::string repository, BackupCopy copy) {
   if (reads_all_files(index, repository)) manifest.items[index].fully_read = manifest.time;
   // Empty directories or files may be all that is left.
-  if (manifest.items[index].copy.size_bytes > 0 && copy.size_bytes == 0) {
+  if (manifest.items[index].copy.size_bytes > 0 && copy.size_bytes == 0 && !manifest.items[index].is_spool) {
     BackupItem last = manifest.items[index];
     last.loss = DataLoss::kEmptied;
     last.is_in_use = false;

@@ -76,6 +76,18 @@ TEST_CASE("backup plan: a restore onto a disk that has returned keeps the disk's
   CHECK(std::ranges::any_of(items, [](const BackupItem& item) { return item.copy.snapshot == "disk"; }));
 }
 
+TEST_CASE("backup plan: a machine keeps its items when it joins again under another name") {
+  const Store store;
+  BackupManifest previous{.nodes = {{.id = "old", .name = "raspberrypi", .machine = "m"}}};
+  previous.items = {{.name = "db", .node_id = "old", .node = "raspberrypi", .copy = {"0123abcd", {}, 1}}};
+  NodeSurveyResult renamed = surveyed("pi1", {{{.name = "db"}}});
+  renamed.inventory->machine = "m";
+  CHECK(plan_backup(&store, {renamed}, previous).manifest.items.size() == 1);
+  NodeSurveyResult clone = renamed;
+  clone.node_id = clone.node = "pi2";
+  CHECK(plan_backup(&store, {renamed, clone}, previous).manifest.items.back().loss == DataLoss::kNodeGone);
+}
+
 TEST_CASE("backup plan: daily backups read all files every 30 days") {
   const Store store;
   BackupManifest previous;

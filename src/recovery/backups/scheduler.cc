@@ -131,7 +131,7 @@ static void summarize_backup(const BackupManifest& manifest, BackupAttempt& atte
 static std::vector<BackupItem> summarize_vanished(const BackupManifest& manifest) {
   std::vector<BackupItem> vanished;
   for (const BackupItem& item : manifest.items)
-    if (item.has_vanished())
+    if (item.is_lost())
       vanished.push_back({.kind = item.kind,
                           .name = item.name,
                           .node_id = item.node_id,

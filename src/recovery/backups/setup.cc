@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "recovery/backups/loss_report.h"
 #include "recovery/backups/survey.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -28,10 +29,8 @@ Result<BackupStatus> read_backup_status(const BackupContext& context) {
                       .coverage = settings.coverage,
                       .pauses_writers = settings.pauses_writers};
   for (const ItemDecision& decision : read_decisions(objects))
-    std::erase_if(status.state.vanished, [&decision](const BackupItem& item) {
-      return item.id == decision.item_id &&
-             (decision.is_forgotten || decision.snapshot == item.copy.snapshot);
-    });
+    std::erase_if(status.state.vanished,
+                  [&decision](const BackupItem& item) { return ends_report(decision, item); });
   if (!settings.is_paused)
     status.next = next_backup_time(settings, status.state, objects.store(), context.loop.wall_now());
   return status;

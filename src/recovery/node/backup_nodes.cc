@@ -4,6 +4,7 @@
 
 #include "agent/volumes/volume_call.h"
 #include "recovery/node/consistent_upload.h"
+#include "recovery/node/copy_comparison.h"
 #include "recovery/node/download.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/inventory.h"
@@ -126,6 +127,12 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
   }
   if (request.operation == "upload")
     co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
+  if (request.operation == "compare" && request.transfers.size() == 1) {
+    Repository repository(engine_.restic, request.access(request.transfers.front()), std::move(cancel));
+    CO_TRY(const bool has_data,
+           co_await has_data_of_copy(engine_, request.transfers.front().item, repository));
+    co_return co_await send_reply({.has_kept_original = has_data});
+  }
   const auto lock = co_await download_mutex_.lock(loop);
   if (request.operation == "containers") {
     CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request)));

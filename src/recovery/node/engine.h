@@ -3,6 +3,7 @@
 #include "agent/volumes/trees.h"
 #include "engine/containers/containers.h"
 #include "io/path_facts.h"
+#include "io/tree_reader.h"
 #include "recovery/storage/repository.h"
 
 namespace panal {
@@ -24,6 +25,7 @@ struct BackupEngine {
   std::string data_root, exec_root;
   std::string machine_id;  // SystemInfo::id
   ReadPathFacts read_path_facts;
+  ReadTree read_tree;
 };
 
 }  // namespace panal

@@ -21,6 +21,12 @@ bool FormerNodes::has_survived(const std::string& id) const {
          inventories_->at(node->meta.id).machine == nodes_.at(id)->node.machine;
 }
 
+bool FormerNodes::has_newer_data(const BackupItem& item) const {
+  if (!has_survived(item.node_id)) return false;
+  const NodeInventory::Entry* present = find_original(item.node_id, item);
+  return item.is_uncovered || (present && !(item.has_data() && item.was_copied_from(present->item.origin)));
+}
+
 bool FormerNodes::is_usable(const Node& node) const {
   return node.state == NodeState::kReady && (!inventories_ || inventories_->contains(node.meta.id));
 }

@@ -17,8 +17,9 @@ class FormerNodes {
   bool keeps_data(const std::string& id) const {
     return !is_rollback_ || (nodes_.contains(id) && nodes_.at(id)->is_awaited);
   }
-  // Whether the awaited machine itself is back. All that it has under an item's name then counts as original.
-  bool has_survived(const std::string& id) const;
+  // Whether the item's awaited machine is back with data that the copy cannot be compared with, because the
+  // backup does not cover it, or because it was created since.
+  bool has_newer_data(const BackupItem& item) const;
   // Returns why the node's data must wait for it, or an empty string.
   std::string explain_wait(const std::string& id) const;
   // Returns the successor's entry for the data that the item was copied from.
@@ -28,6 +29,9 @@ class FormerNodes {
   bool is_usable(const Node& node) const;
 
  private:
+  // Whether the awaited machine itself is back. All that it has under an item's name then counts as original.
+  bool has_survived(const std::string& id) const;
+
   const Store& store_;
   const NodeInventories* const inventories_;
   const bool is_rollback_;

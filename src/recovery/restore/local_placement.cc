@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <list>
+#include <variant>
 
+#include "base/check.h"
 #include "base/path.h"
 #include "model/cluster_state.h"
 #include "recovery/state/item_users.h"
@@ -25,6 +27,13 @@ struct ItemGroup {
 
   const BackupItem& first() const { return entries.front()->item; }
 };
+
+struct Placed {};
+struct Waiting {
+  std::string reason;
+};
+struct FollowsTasks {};
+using Binding = std::variant<const Node*, Placed, Waiting, FollowsTasks>;
 
 bool has_started(const RestoreItem& entry) {
   return entry.step == RestoreStep::kDone || entry.step == RestoreStep::kRunning;
@@ -60,6 +69,8 @@ class LocalPlacer {
     for (const Pass pass : {Pass::kOwnNode, Pass::kAny})
       std::erase_if(open, [&](const auto& entry) { return place_freely(*entry.second, pass); });
     for (const auto& [rank, group] : open) defer_unplaced(*group);
+    for (const RestoreItem* entry : entries)
+      CHECK(entry->step != RestoreStep::kPending || store_.node(entry->node_id));
     return std::move(holds_);
   }
 
@@ -153,43 +164,51 @@ class LocalPlacer {
 
   // ---- Groups whose node is given
 
-  bool place_if_bound(ItemGroup& group) {
+  // The first row that applies decides. local_placement.h has the table.
+  Binding find_binding(const ItemGroup& group) const {
     const std::string& old_id = group.first().node_id;
-    for (const RestoreItem* entry : group.entries)
-      if (has_started(*entry) && store_.node(entry->node_id) && !group.services.empty())
-        return settle(group, *store_.node(entry->node_id));
-    if (have_all_started(group)) return true;
-    if (const std::string reason = former_.explain_wait(old_id); !reason.empty()) return block(group, reason);
-
-    const Node* successor = former_.successor(old_id);
-    const bool is_tied = std::ranges::any_of(group.entries, [&](const RestoreItem* entry) {
+    const auto is_on_a_node = [this](const RestoreItem* entry) {
+      return has_started(*entry) && store_.node(entry->node_id);
+    };
+    const auto is_only_for_successor = [&](const RestoreItem* entry) {
       return entry->item.is_uncovered || needs_successor(entry->item) ||
              (former_.keeps_data(old_id) && former_.find_original(old_id, entry->item));
-    });
-    if (is_tied)
-      return successor ? settle(group, *successor) : block(group, explain_successor(group.first()));
-    const bool follows = group.has_containers || group.services.empty();
-    return successor && follows && accepts(group, *successor) && settle(group, *successor);
+    };
+    const Node* successor = former_.successor(old_id);
+
+    if (const auto started = std::ranges::find_if(group.entries, is_on_a_node);
+        started != group.entries.end() && !group.services.empty())
+      return store_.node((*started)->node_id);
+    if (have_all_started(group)) return Placed{};
+    if (std::string reason = former_.explain_wait(old_id); !reason.empty()) return Waiting{std::move(reason)};
+    if (std::ranges::any_of(group.entries, is_only_for_successor))
+      return successor ? Binding(successor) : Waiting{explain_successor(group.first())};
+    if (successor && (group.has_containers || group.services.empty()) && accepts(group, *successor))
+      return successor;
+    return FollowsTasks{};
   }
 
-  // These two return true.
-  bool block(ItemGroup& group, const std::string& reason) {
+  bool place_if_bound(ItemGroup& group) {
+    const Binding binding = find_binding(group);
+    if (const auto* node = std::get_if<const Node*>(&binding)) settle(group, **node);
+    if (const auto* waiting = std::get_if<Waiting>(&binding)) block(group, waiting->reason);
+    return !std::holds_alternative<FollowsTasks>(binding);
+  }
+
+  void block(ItemGroup& group, const std::string& reason) {
     for (RestoreItem* entry : group.entries)
       if (!has_started(*entry)) defer_item(*entry, reason);
     restrict_slots(group, {});
-    return true;
   }
 
-  bool settle(ItemGroup& group, const Node& node) {
+  void settle(ItemGroup& group, const Node& node) {
     if (is_taken(group, node)) return block(group, explain_conflict());
     for (RestoreItem* entry : group.entries) {
       taken_[{hold_key(entry->item), node.meta.id}] = entry;
       if (has_started(*entry)) continue;
       assign_item(*entry, node);
       const BackupItem& item = entry->item;
-      entry->has_kept_original = former_.has_survived(item.node_id) &&
-                                 &node == former_.successor(item.node_id) &&
-                                 (item.is_uncovered || former_.find_original(item.node_id, item));
+      entry->has_kept_original = &node == former_.successor(item.node_id) && former_.has_newer_data(item);
       // With the old origin, the next backup notices if that is other data.
       if (entry->has_kept_original)
         std::tie(entry->step, entry->origin) = std::pair(RestoreStep::kDone, item.origin);
@@ -197,7 +216,6 @@ class LocalPlacer {
     }
     for (const BackupOwner& slot : group.slots) slot_nodes_.emplace(slot, &node);
     restrict_slots(group, {&node});
-    return true;
   }
 
   // The write that releases an item also holds its slots, so a slot without a hold has started since.
@@ -298,8 +316,10 @@ class LocalPlacer {
     for (const Node* node : find_feasible(group)) {
       const bool is_own =
           node == former_.successor(group.first().node_id) || display_name(*node) == group.first().node;
-      if ((pass == Pass::kAny || is_own) && (!follows_tasks || wanting.contains(node->meta.id)))
-        return settle(group, *node);
+      if ((pass == Pass::kOwnNode && !is_own) || (follows_tasks && !wanting.contains(node->meta.id)))
+        continue;
+      settle(group, *node);
+      return true;
     }
     return false;
   }

@@ -4,6 +4,7 @@
 
 #include "model/cluster_state.h"
 #include "recovery/restore/local_placement.h"
+#include "recovery/restore/rival_copies.h"
 #include "recovery/state/item_users.h"
 #include "swarm/spec/held_tasks.h"
 
@@ -128,6 +129,7 @@ RestorePlacement place_items(const Store* store, const std::string& own_id, cons
       defer_item(entry, std::move(reason));
       if (entry.item.is_definition) entry.step = RestoreStep::kSkipped;
     }
+  defer_contested_items(restore);
   for (RestoreItem& entry : restore.items)
     if (entry.item.is_uncovered && entry.step == RestoreStep::kPending && !entry.node.empty()) {
       entry.step = RestoreStep::kDone;

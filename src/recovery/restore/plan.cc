@@ -31,6 +31,10 @@ void skip_copy(RestoreItem& entry, std::string_view reason) {
 void skip_displaced_records(std::vector<RestoreItem>& items) {
   std::map<ItemPlace, RestoreItem*> best;
   for (RestoreItem& entry : items) {
+    if (entry.item.is_superseded()) {
+      skip_copy(entry, "other data has taken its place");
+      continue;
+    }
     RestoreItem*& chosen = best.try_emplace(place_of(entry.item), &entry).first->second;
     if (chosen == &entry) continue;
     RestoreItem& other = is_better_record(entry.item, chosen->item) ? *std::exchange(chosen, &entry) : entry;
@@ -274,6 +278,9 @@ void remove_backup_options(Store& backup) {
 }
 
 std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
+  std::set<ItemPlace> answered;
+  for (const RestoreItem& entry : restore.items)
+    if (restore.chosen_ids.contains(entry.item.id)) answered.insert(place_of(entry.item));
   std::vector<ItemDecision> decisions;
   for (const RestoreItem& entry : restore.items) {
     const BackupItem& item = entry.item;
@@ -286,7 +293,9 @@ std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
                            .node_id = entry.node_id,
                            .origin = entry.origin});
     else
-      decisions.push_back({.item_id = item.id});
+      decisions.push_back(
+          {.item_id = item.id,
+           .is_declined = answered.contains(place_of(item)) && !restore.chosen_ids.contains(item.id)});
   }
   return decisions;
 }

@@ -8,6 +8,7 @@
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/placement.h"
 #include "recovery/restore/plan.h"
+#include "recovery/restore/rival_copies.h"
 #include "recovery/storage/history.h"
 
 namespace panal::backup_sim {
@@ -16,8 +17,18 @@ namespace {
 // The data that a restore replaces moves to a volume of its own. The user clears a directory.
 ItemDecision download_copy(const Target& target, Site& site, Machine& machine, const BackupItem& item) {
   Data& data = site.ensure_data(machine, item.name);
-  ItemDecision decision{
-      .item_id = item.id, .snapshot = item.copy.snapshot, .node_id = machine.node_id, .origin = data.origin};
+  ItemDecision decision{.item_id = item.id,
+                        .snapshot = item.copy.snapshot,
+                        .node_id = machine.node_id,
+                        .origin = data.origin,
+                        .kind = item.kind,
+                        .name = item.name};
+  site.replaced.insert(data.content.lineage);
+  if (const StoredBackup* newest = target.newest(site))
+    for (const BackupItem& other : newest->manifest.items)
+      if (other.id == item.id || (other.name == item.name && !other.has_vanished() &&
+                                  (other.node_id == machine.node_id || other.node == machine.name)))
+        site.replaced.insert(target.content_of(other).lineage);
   if (data.content.writes > 0 && item.kind == BackupKind::kLocalVolume) {
     decision.saved_as = fmt::format("before-restore-{}", site.world->next_number);
     Data& saved = site.ensure_data(machine, decision.saved_as);
@@ -40,7 +51,10 @@ class WholeRestore {
         survivors_(std::move(survivors)),
         expected_(backup_.slots),
         restore_(begin_restore(backup_.manifest, &backup_.store)),
-        site_{.world = lost.world, .settings = lost.settings, .promised = lost.promised} {
+        site_{.world = lost.world,
+              .settings = lost.settings,
+              .promised = lost.promised,
+              .replaced = lost.replaced} {
     site_.settings.writer = generate_writer(world_.entropy);
     site_.settings.inherited = inherit_backups(target.list(lost.settings), lost.settings);
     Store store = backup_.store;
@@ -113,7 +127,7 @@ class WholeRestore {
     set_holds(place_items(&site_.store, own.node_id, own.name, restore_, &inventories_).holds);
     site_.apply(remove_misplaced_tasks(site_.store, world_.now));
 
-    bool is_busy = false;
+    bool is_busy = answer_questions();
     for (FormerNode& former : restore_.nodes) {
       if (former.successor.empty() || std::exchange(former.has_labels, true)) continue;
       is_busy = true;
@@ -126,6 +140,9 @@ class WholeRestore {
       if (!world_.random.chance(0.8) ||
           std::exchange(entry.step, RestoreStep::kRunning) != RestoreStep::kRunning)
         continue;
+      world_.require(
+          restore_.chosen_ids.contains(entry.item.id) || find_rivals(entry.item).empty(),
+          fmt::format("{} is restored without a question, although it may be a stand-in", entry.item.id));
       Machine& machine = *site_.machine_of(entry.node_id);
       const Data& data = site_.ensure_data(machine, entry.item.name);
       const bool is_original = data.content.writes > 0 && entry.item.was_copied_from(data.origin) &&
@@ -135,6 +152,35 @@ class WholeRestore {
       site_.apply(record_restored_volume(site_.store, entry.item, entry.node_id, world_.now));
     }
     return is_busy;
+  }
+
+  // Returns the other copies of that place which the user has been warned about, and has not given up.
+  std::vector<BackupItem> find_rivals(const BackupItem& item) const {
+    std::vector<BackupItem> rivals = backup_.manifest.items;
+    std::erase_if(rivals, [&](const BackupItem& other) {
+      return other.id == item.id || other.name != item.name || other.node_id != item.node_id ||
+             !other.is_lost() || target_.content_of(other).writes == 0;
+    });
+    return rivals;
+  }
+
+  bool answer_questions() {
+    for (const RestoreItem& entry : restore_.items) {
+      std::vector<BackupItem> copies =
+          entry.step == RestoreStep::kWaiting ? find_rivals(entry.item) : std::vector<BackupItem>();
+      if (copies.empty() || restore_.chosen_ids.contains(entry.item.id)) continue;
+      const uint64_t lineage = target_.content_of(entry.item).lineage;
+      copies.push_back(entry.item);
+      const BackupItem chosen = world_.random.pick(copies);
+      world_.note("the user chooses " + chosen.id);
+      for (const BackupItem& copy : copies) site_.replaced.insert(target_.content_of(copy).lineage);
+      if (chosen.id != entry.item.id)
+        std::erase_if(expected_, [lineage](const auto& slot) { return slot.second.lineage == lineage; });
+      world_.require(choose_copy(restore_, chosen.id),
+                     "the restore does not take the choice of " + chosen.id);
+      return true;
+    }
+    return false;
   }
 
   void check_tasks() {
@@ -188,6 +234,18 @@ class WholeRestore {
 
 Site restore_site(const Target& target, const Site& lost, std::vector<Machine> survivors) {
   return WholeRestore(target, lost, std::move(survivors)).run();
+}
+
+void restore_older_copy(const Target& target, Site& site, Machine& machine, const BackupItem& item) {
+  // A bind mount's directory is set aside as a whole.
+  if (item.kind == BackupKind::kBind && machine.data.contains(item.name))
+    machine.data[item.name].origin.created = site.world->now += 1ms;
+  const Content newer = site.ensure_data(machine, item.name).content;
+  site.decisions.push_back(download_copy(target, site, machine, item));
+  // What a volume sets aside is a new item, whose first upload may fail.
+  if (!site.decisions.back().saved_as.empty()) site.promised.erase(newer.lineage);
+  machine.data.at(item.name).content.lineage = site.world->next_number++;
+  site.apply(record_restored_volume(site.store, item, machine.node_id, site.world->now));
 }
 
 void restore_vanished(const Target& target, Site& site, const BackupItem& item) {

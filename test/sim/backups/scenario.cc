@@ -115,7 +115,7 @@ class Years {
     std::vector<BackupItem> items =
         target_.newest(site_) ? target_.newest(site_)->manifest.items : std::vector<BackupItem>();
     std::erase_if(items, [this](const BackupItem& item) {
-      return !item.has_vanished() || std::ranges::count(site_.decisions, item.id, &ItemDecision::item_id) > 0;
+      return !item.is_lost() || std::ranges::count(site_.decisions, item.id, &ItemDecision::item_id) > 0;
     });
     return items;
   }
@@ -130,6 +130,8 @@ class Years {
       const std::string service = random_.chance(0.5) ? "blog" : "shop";
       world_.note("scale " + service);
       site_.scale(service, 1 - desired_replicas(*site_.store.service(service)));
+    } else if (kind < 73) {
+      roll_back();
     } else if (kind < 85) {
       answer_problem();
     } else if (kind < 91) {
@@ -153,8 +155,13 @@ class Years {
     const auto note = [&](const char* action) {
       world_.note(fmt::format("{} {}@{}", action, name, machine.name));
     };
-    const uint64_t kind = random_.below(5);
-    if (kind == 0) {
+    const uint64_t kind = random_.below(6);
+    if (kind == 5) {
+      if (data.awaits_backup || machine.unmounted.contains(name)) return;
+      note("copy to a new disk");
+      machine.data.erase(name);
+      site_.ensure_data(machine, name).content = data.content;
+    } else if (kind == 0) {
       note("compose down or up with");
       if (machine.container_mounts.erase("/mnt/usb") == 0) machine.container_mounts.insert("/mnt/usb");
     } else if (kind == 1) {
@@ -215,6 +222,17 @@ class Years {
         restore_vanished(target_, site_, item);
       }
     }
+  }
+
+  // An upgrade has gone wrong, and the user restores an older copy.
+  void roll_back() {
+    const StoredBackup* older = target_.pick_older(site_);
+    if (!older || older->manifest.items.empty()) return;
+    const BackupItem item = random_.pick(older->manifest.items);
+    Machine* machine = site_.machine_of(item.node_id);
+    if (!machine || !machine->is_up || !item.has_data() || item.has_vanished()) return;
+    world_.note(fmt::format("restore {} from backup {}", item.id, older->summary.id));
+    restore_older_copy(target_, site_, *machine, item);
   }
 
   bool exists(const Content& content) const {

@@ -12,6 +12,7 @@ namespace panal::backup_sim {
 struct Content {
   uint64_t lineage = 0, writes = 0;
   bool operator==(const Content&) const = default;
+  bool contains(const Content& copy) const { return lineage == copy.lineage && writes >= copy.writes; }
 };
 
 struct Data {
@@ -71,6 +72,8 @@ struct Site {
   std::vector<ItemDecision> decisions;
   // The writes in the last copy of each lineage, until a person gives it up.
   std::map<uint64_t, uint64_t> promised;
+  // The lineages that a person has replaced with a restore. Their loss needs no report.
+  std::set<uint64_t> replaced;
 };
 
 }  // namespace panal::backup_sim

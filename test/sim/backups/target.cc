@@ -6,6 +6,7 @@
 
 #include "recovery/backups/expiry_plan.h"
 #include "recovery/backups/item_records.h"
+#include "recovery/backups/loss_report.h"
 #include "recovery/storage/history.h"
 
 namespace panal::backup_sim {
@@ -22,6 +23,13 @@ const StoredBackup* Target::newest(const Site& site) const {
   for (const StoredBackup& backup : backups_)
     if (selected && !selected->is_foreign && backup.summary.id == selected->id) return &backup;
   return nullptr;
+}
+
+const StoredBackup* Target::pick_older(const Site& site) const {
+  std::vector<const StoredBackup*> older;
+  for (const StoredBackup& backup : backups_)
+    if (site.settings.owns(backup.summary) && &backup != newest(site)) older.push_back(&backup);
+  return older.empty() ? nullptr : site.world->random.pick(older);
 }
 
 Content Target::content_of(const BackupItem& item) const {
@@ -52,10 +60,39 @@ bool Target::back_up(Site& site) {
   bool has_room = true;
   for (const auto& [node_id, indices] : plan.uploads)
     for (const size_t index : indices) has_room &= upload(site, plan, index);
+  compare_contents(site, previous, plan.manifest);
   // The index is small, and often fits when the data does not.
   if (has_room || site.world->random.chance(0.5)) store_backup(site, std::move(plan.manifest));
   delete_backups(site.settings.writer, *select_expired(list(site.settings), site.settings));
   return has_room;
+}
+
+void Target::compare_contents(Site& site, const BackupManifest& previous, BackupManifest& manifest) const {
+  std::vector<size_t> continued;
+  for (const auto [vanished, present] : find_successor_candidates(previous, manifest))
+    if (content_of(manifest.items[present]).contains(content_of(manifest.items[vanished])))
+      continued.push_back(vanished);
+  supersede_items(continued, manifest);
+  check_reports(site, manifest);
+}
+
+// Data is reported if and only if it is gone without a person's command.
+void Target::check_reports(Site& site, const BackupManifest& manifest) const {
+  for (const BackupItem& item : manifest.items) {
+    if (!item.has_vanished()) continue;
+    const Content content = content_of(item);
+    bool is_listed_again = false;
+    for (const BackupItem& other : manifest.items) {
+      if (&other == &item || !content_of(other).contains(content)) continue;
+      is_listed_again = true;
+      site.world->require(!item.is_lost() || other.has_vanished() || !other.error.empty() ||
+                              place_of(other) != place_of(item),
+                          fmt::format("{} is reported although its place has its data", item.id));
+    }
+    site.world->require(item.is_lost() || is_listed_again || site.replaced.contains(content.lineage) ||
+                            !site.promised.contains(content.lineage),
+                        fmt::format("the loss of {} is not reported", item.id));
+  }
 }
 
 void Target::store_backup(Site& site, BackupManifest manifest) {
@@ -75,8 +112,10 @@ void Target::store_backup(Site& site, BackupManifest manifest) {
     if (item.id.empty()) item.id = std::to_string(world.next_number++);
     const Content content = content_of(item);
     if (world.is_verbose)
-      text += fmt::format("\n    {} {}@{} {}.{} {} {} {}", item.id, item.name, item.node, content.lineage,
-                          content.writes, name_of(item.loss), item.error, encode_json(item.owners));
+      text +=
+          fmt::format("\n    {} {}@{} {}.{} {} {} {}", item.id, item.name, item.node, content.lineage,
+                      content.writes, fmt::format("{} {}", name_of(item.loss), name_of(item.superseded_by)),
+                      item.error, encode_json(item.owners));
     if (!item.error.empty() || item.has_vanished() || content.writes == 0) continue;
     site.promised[content.lineage] = content.writes;
     for (const auto& [slot, data] : mounted)

@@ -21,6 +21,8 @@ class Target {
   std::vector<BackupSummary> list(const BackupSettings& settings) const;
   // Returns null if the site has none.
   const StoredBackup* newest(const Site& site) const;
+  // Returns null if the site has fewer than two.
+  const StoredBackup* pick_older(const Site& site) const;
   Content content_of(const BackupItem& item) const;
   size_t used() const { return copies_.size() + backups_.size(); }
 
@@ -36,6 +38,8 @@ class Target {
     Content content;
   };
   bool upload(Site& site, BackupPlan& plan, size_t index);
+  void compare_contents(Site& site, const BackupManifest& previous, BackupManifest& manifest) const;
+  void check_reports(Site& site, const BackupManifest& manifest) const;
   void store_backup(Site& site, BackupManifest manifest);
   void delete_backups(const std::string& writer, const std::vector<std::string>& ids);
 
