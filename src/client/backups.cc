@@ -78,6 +78,45 @@ Result<> BackupApi::dump(const BackupSelection& selection, const BodySink& sink)
   return client_.stream("POST", "/panal/backups/dump", sink, encode_json(selection));
 }
 
+static std::string project_restore_path(const std::string& project, const std::string& action = "") {
+  return "/panal/backups/projects/" + url_encode(project) + action;
+}
+
+// The route answers for every name, so only an older daemon does not find it.
+Result<project_restore::Status> BackupApi::project_status(const std::string& project) const {
+  const auto response = client_.get(project_restore_path(project));
+  if (!response && response.error().code == Code::kNotFound)
+    return fail(Code::kUnsupported, "this command needs Panal 0.20.0 or later: upgrade the daemon");
+  return decode_record<project_restore::Status>(response);
+}
+
+Result<Json> BackupApi::post_if_supported(const std::string& path, const BackupSelection& selection) const {
+  auto response = client_.post(path, to_json(selection));
+  if (!response && response.error().code == Code::kNotFound) TRYV(project_status("any"));
+  return response;
+}
+
+Result<BackupFileList> BackupApi::files(const BackupSelection& selection) const {
+  return decode_record<BackupFileList>(post_if_supported("/panal/backups/files", selection));
+}
+
+Result<VolumeRestoreResult> BackupApi::restore_file(const BackupSelection& selection) const {
+  return decode_record<VolumeRestoreResult>(post_if_supported("/panal/backups/restore-file", selection));
+}
+
+Result<project_restore::Status> BackupApi::restore_project(const std::string& project,
+                                                           const project_restore::Request& request,
+                                                           DryRun dry_run) const {
+  return decode_record<project_restore::Status>(client_.post(
+      Query(project_restore_path(project, "/restore")).add_flag("dry-run", dry_run == DryRun::kYes).target(),
+      to_json(request)));
+}
+
+Result<project_restore::Status> BackupApi::undo_project(const std::string& project, DryRun dry_run) const {
+  return decode_record<project_restore::Status>(client_.post(
+      Query(project_restore_path(project, "/undo")).add_flag("dry-run", dry_run == DryRun::kYes).target()));
+}
+
 Result<AlertStatus> AlertApi::status() const {
   return decode_record<AlertStatus>(client_.get("/panal/alerts"));
 }

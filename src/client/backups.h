@@ -5,8 +5,11 @@
 #include "model/alerts.h"
 #include "model/backup_selection.h"
 #include "model/backup_setup.h"
+#include "model/project_restore.h"
 
 namespace panal::client {
+
+enum class DryRun { kNo, kYes };
 
 class BackupApi {
  public:
@@ -34,7 +37,19 @@ class BackupApi {
   Result<ItemsRestoreResult> restore_items(const BackupSelection& selection) const;
   Result<> dump(const BackupSelection& selection, const BodySink& sink) const;
 
+  // A daemon before 0.20.0 fails these with kUnsupported.
+  Result<BackupFileList> files(const BackupSelection& selection) const;
+  Result<VolumeRestoreResult> restore_file(const BackupSelection& selection) const;
+  Result<project_restore::Status> project_status(const std::string& project) const;
+  // These two return at once. Call project_status() first.
+  Result<project_restore::Status> restore_project(const std::string& project,
+                                                  const project_restore::Request& request,
+                                                  DryRun dry_run) const;
+  Result<project_restore::Status> undo_project(const std::string& project, DryRun dry_run) const;
+
  private:
+  Result<Json> post_if_supported(const std::string& path, const BackupSelection& selection) const;
+
   const Client& client_;
 };
 

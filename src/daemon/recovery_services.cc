@@ -10,6 +10,7 @@
 #include "recovery/document_repair.h"
 #include "recovery/dormant_objects.h"
 #include "recovery/node/standalone.h"
+#include "recovery/project/commands.h"
 #include "recovery/rehearsal_report.h"
 #include "recovery/restore/problems.h"
 #include "sys/backup/tree_reader.h"
@@ -43,7 +44,8 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
               options.exec_root,
               deps.system_info.id,
               read_path_facts,
-              read_live_tree},
+              read_live_tree,
+              mover_},
       objects_(loop, deps.swarm),
       backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },
@@ -108,6 +110,7 @@ void RecoveryServices::add_problems(DoctorReport& report) const {
   if (const Store* store = objects_.store(); status && store)
     check_volumes_have_backups(
         *store, status->target.empty() ? BackupsConfigured::kNo : BackupsConfigured::kYes, report);
+  project_restore::check_progress(objects_.table(), report);
   alerts_.add_problems(report);
   if (objects_.is_rehearsal())
     report_rehearsal(objects_.store(), report);

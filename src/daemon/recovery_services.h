@@ -5,6 +5,7 @@
 #include "daemon/config/options.h"
 #include "recovery/backups.h"
 #include "sys/backup/linux_backup_host.h"
+#include "sys/backup/linux_tree_mover.h"
 
 namespace panal {
 
@@ -26,6 +27,7 @@ class RecoveryServices {
 
   ApiDeps& deps_;
   LinuxBackupHost host_;
+  LinuxTreeMover mover_;
   const ResticHost restic_;
   const BackupEngine engine_;
   ObjectStore objects_;

@@ -11,7 +11,7 @@ struct BackupSelection {
   WallTime before;         // Without an ID, the newest backup up to this time is selected; zero: any time.
   std::string name, node;  // of a volume or a bind mount
   std::string new_name;    // to which it is restored
-  std::string path;        // of a file in it
+  std::string path;        // of a file in it, or the pattern of a search
   std::string listen, advertise, data_path;  // for a whole swarm, as in `swarm init`
   std::string destination;                   // the node to restore on
   bool includes_group = false;               // The other items of the same owners are restored, too.
@@ -31,6 +31,35 @@ struct ItemsRestoreResult {
   std::vector<std::string> notes;
 };
 
+struct BackupFile {
+  std::string backup_id, item_id, name, node;
+  std::string path;  // in the item
+  bool is_directory = false;
+  int64_t size_bytes = 0;
+  WallTime modified;
+};
+
+struct BackupFileList {
+  std::vector<BackupFile> files;
+  std::vector<std::string> errors;  // of the items that were not searched
+};
+
+template <class A>
+void fields(A& a, BackupFile& f) {
+  a("BackupID", f.backup_id);
+  a("ItemID", f.item_id);
+  a("Name", f.name);
+  a("Node", f.node);
+  a("Path", f.path);
+  a("Directory", f.is_directory);
+  a("SizeBytes", f.size_bytes);
+  optional_time_field(a, "ModifiedAt", f.modified);
+}
+template <class A>
+void fields(A& a, BackupFileList& l) {
+  a("Files", l.files);
+  a("Errors", l.errors);
+}
 template <class A>
 void fields(A& a, BackupSelection& s) {
   fields(a, s.location);

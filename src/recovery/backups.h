@@ -1,6 +1,7 @@
 // Off-site backups on one node, for the daemon's whole life. It owns the components of this directory.
 #pragma once
 #include "recovery/backups/scheduler.h"
+#include "recovery/project/runner.h"
 #include "recovery/restore/restorer.h"
 
 namespace panal {
@@ -28,10 +29,15 @@ class Backups {
     scope.spawn(nodes_.recover());
     scope.spawn(scheduler_.run(stop));
     scope.spawn(restorer_.run(stop));
+    scope.spawn(project_restore::run_restores(context_, stop));
+    stop.on_cancel(shutdown_.get(), [shutdown = shutdown_] { shutdown->cancel(); });
   }
   const BackupContext& context() const { return context_; }
+  // For the work of a request that continues without its client.
+  const Cancel& cancel_on_shutdown() const { return shutdown_; }
 
  private:
+  const Cancel shutdown_ = std::make_shared<CancelToken>();
   BackupNodes nodes_;
   BackupProgress progress_;
   const BackupContext context_;

@@ -6,6 +6,7 @@
 
 #include "model/alert_settings.h"
 #include "recovery/backups/setup.h"
+#include "recovery/project/commands.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/placement.h"
 #include "recovery/restore/plan.h"
@@ -81,6 +82,9 @@ static Task<Result<std::map<std::string, int64_t>>> claim_target(const BackupCon
 
 Task<Result<>> resume_backups(const BackupContext& context, ResumeOptions options, Cancel cancel) {
   CO_TRY(BackupSettings current, co_await require_backup_settings(context));
+  CO_TRYV(co_await context.objects.edit_all([&options](ObjectEdit& edit) {
+    return project_restore::check_none_is_active(edit, options.abandons_items);
+  }));
   if (options.abandons_items) CO_TRYV(co_await context.objects.edit_all(abandon_items));
   if (options.abandons_items) CO_TRYV(co_await await_containers(context, cancel));
   CO_TRYV(check_not_rehearsal(context));

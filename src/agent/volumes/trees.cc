@@ -142,6 +142,50 @@ Task<Result<std::string>> VolumeTrees::replace(std::vector<ExportableVolume> vol
   co_return saved_as;
 }
 
+std::string VolumeTrees::find_replaced_data(const std::string& name, WallTime since) const {
+  const CopyPtr copy = context_.copies.find_by_name(name);
+  const KeptSnapshot* first = nullptr;
+  if (copy)
+    for (const KeptSnapshot& kept : copy->record.named)
+      if (kept.name.starts_with("before-restore-") && kept.time >= since &&
+          (!first || kept.time < first->time))
+        first = &kept;
+  return first ? first->name : "";
+}
+
+bool VolumeTrees::has_snapshot(const std::string& name, const std::string& snapshot) const {
+  const CopyPtr copy = context_.copies.find_by_name(name);
+  return copy && std::ranges::count(copy->record.named, snapshot, &KeptSnapshot::name) > 0;
+}
+
+Task<Result<std::string>> VolumeTrees::revert(std::string name, std::string snapshot, std::string dir) {
+  CO_TRY(const CopyPtr primary, co_await access_.find_primary(std::move(name)));
+  const auto fill = [&](CopyPtr copy, std::string staged) -> Task<Result<>> {
+    constexpr auto kStaged = VolumeStreams::Destination::kStaged;
+    if (snapshot.empty() && dir.empty()) co_return Result<>{};
+    if (snapshot.empty())
+      co_return co_await context_.streams.copy_tree(copy->id(), VolumeTree{{}, {}, dir}, staged, kStaged,
+                                                    copy->term);
+    const auto kept = std::ranges::find(copy->record.named, snapshot, &KeptSnapshot::name);
+    if (kept == copy->record.named.end())
+      co_return fail(Code::kNotFound, "the snapshot " + snapshot + " was removed");
+    const std::string tree = tree_name(*kept);
+    const SnapshotSet::Pin pin(copy->snapshots, tree);
+    co_return co_await context_.streams.copy_tree(copy->id(), context_.pool.snapshot_tree(copy->id(), tree),
+                                                  staged, kStaged, copy->term);
+  };
+  co_return co_await restores_.restore({primary}, fill);
+}
+
+Task<Result<>> VolumeTrees::write(std::string name, Writer writer) {
+  CO_TRY(const CopyPtr copy, co_await access_.find_primary(name));
+  CO_TRYV(check_not_busy(*copy));
+  CO_TRYV(co_await writer(std::move(name), context_.pool.data_path(copy->id())));
+  // Without a container, nothing else would send the files to the replicas.
+  if (has_snapshots()) co_return co_await snapshots_.take(copy, {});
+  co_return Result<>{};
+}
+
 // Failures are ignored, because they leave only an empty snapshot or volume.
 Task<void> VolumeTrees::discard_saved_data(CopyPtr copy, std::string name) {
   if (snapshots_.check_supported()) {

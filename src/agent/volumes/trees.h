@@ -45,6 +45,14 @@ class VolumeTrees {
   // directories. They must be of one group. Returns the name under which the previous data is kept, which is
   // empty if there was none.
   Task<Result<std::string>> replace(std::vector<ExportableVolume> volumes, int64_t size_bytes, Writer writer);
+  // Returns the name of the first snapshot in which replace() has kept a volume's data since then, if any.
+  std::string find_replaced_data(const std::string& name, WallTime since) const;
+  bool has_snapshot(const std::string& name, const std::string& snapshot) const;
+  // Gives a volume the data of the snapshot, or else that of `dir`, or else none. Returns the same as
+  // replace().
+  Task<Result<std::string>> revert(std::string name, std::string snapshot, std::string dir);
+  // Lets `writer` change the live files on the primary.
+  Task<Result<>> write(std::string name, Writer writer);
 
  private:
   struct Source;

@@ -7,10 +7,12 @@
 #include "api/body.h"
 #include "api/cluster/common.h"
 #include "api/recovery/documents.h"
+#include "api/recovery/projects.h"
 #include "recovery/backups/setup.h"
 #include "recovery/dormant_objects.h"
 #include "recovery/requests.h"
 #include "recovery/restore/commands.h"
+#include "recovery/restore/file_search.h"
 #include "recovery/restore/item_commands.h"
 #include "recovery/restore/node_command.h"
 #include "recovery/storage/history.h"
@@ -111,11 +113,11 @@ static Task<Result<>> handle_show_backup(const BackupContext& context, Call& cal
   co_return co_await call.reply(200, encode_json(manifest));
 }
 
-static Task<Result<>> handle_restore_volume(const BackupContext& context, Call& call) {
+static Task<Result<>> handle_restore_volume(const Backups& backups, Call& call) {
   CO_TRY(auto selection, co_await read_body_as<BackupSelection>(call));
   selection.includes_group = false;
   CO_TRY(ItemsRestoreResult result,
-         co_await restore_volume(context, std::move(selection), call.cancel_on_disconnect()));
+         co_await restore_volume(backups.context(), std::move(selection), backups.cancel_on_shutdown()));
   if (result.items.empty()) co_return fail(Code::kInternal, "the node has restored nothing");
   VolumeRestoreResult& item = result.items.front();
   if (!item.warning.empty()) result.notes.push_back(item.warning);
@@ -125,10 +127,21 @@ static Task<Result<>> handle_restore_volume(const BackupContext& context, Call& 
 
 // An older daemon would ignore the members that select a group, a destination or a node, so they have a route
 // of their own.
-static Task<Result<>> handle_restore_items(const BackupContext& context, Call& call) {
+static Task<Result<>> handle_restore_items(const Backups& backups, Call& call) {
   CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
   const auto restore = selection.name.empty() ? restore_node : restore_volume;
-  co_return co_await reply_with(call, restore(context, selection, call.cancel_on_disconnect()));
+  co_return co_await reply_with(call, restore(backups.context(), selection, backups.cancel_on_shutdown()));
+}
+
+static Task<Result<>> handle_restore_file(const Backups& backups, Call& call) {
+  CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
+  co_return co_await reply_with(call,
+                                restore_file(backups.context(), selection, backups.cancel_on_shutdown()));
+}
+
+static Task<Result<>> handle_list_backup_files(const BackupContext& context, Call& call) {
+  CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
+  co_return co_await reply_with(call, search_backups(context, selection, call.cancel_on_disconnect()));
 }
 
 static Task<Result<>> handle_dump_file(const BackupContext& context, Call& call) {
@@ -164,12 +177,20 @@ void add_offsite_backup_routes(Api& api) {
   route("POST", "/check", handle_check_backups);
   route("POST", "/list", handle_list_offsite_backups);
   route("POST", "/show", handle_show_backup);
-  route("POST", "/restore-volume", handle_restore_volume);
-  route("POST", "/restore-items", handle_restore_items);
+  route("POST", "/files", handle_list_backup_files);
   route("POST", "/forget", handle_forget_items);
   route("POST", "/remove", handle_remove_backups);
   route("POST", "/dump", handle_dump_file);
+  // These continue without their client.
+  const auto restore_route = [&api](const std::string& path, auto handler) {
+    api.route("POST", "/panal/backups" + path, Access::kAdmin,
+              [handler](ApiDeps& deps, Call& call) { return handler(*deps.backups, call); });
+  };
+  restore_route("/restore-volume", handle_restore_volume);
+  restore_route("/restore-items", handle_restore_items);
+  restore_route("/restore-file", handle_restore_file);
   api.route("POST", "/panal/backups/restore", Access::kAdmin, handle_restore_everything);
+  add_project_restore_routes(api);
   add_document_routes(api);
 }
 

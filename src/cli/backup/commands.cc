@@ -1,6 +1,7 @@
 // Implements `panal backup`: off-site backups, and their restore.
 #include <fmt/core.h>
 
+#include "cli/backup/files.h"
 #include "cli/backup/list.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/restore.h"
@@ -20,9 +21,9 @@ constexpr Flag kCredentialsFlags[] = {
      "File with the S3 keys, the SSH private key or the REST password of the target (\"-\" for stdin)"}};
 constexpr Flag kRecoveryKeyFlags[] = {
     {"key-file", 0, FlagType::kString, "File with the recovery key of TARGET (default: ask for it)"}};
-constexpr Flag kBackupTimeFlags[] = {
-    {"at", 0, FlagType::kString,
-     "ID of a backup, or the latest one up to a date, a time or an age such as 48h (default: the newest)"}};
+constexpr Flag kBackupTimeFlags[] = {{"at", 0, FlagType::kString,
+                                      "ID of a backup, or the latest one up to yesterday, a date, a time or "
+                                      "an age such as 48h (default: the newest)"}};
 constexpr Flag kBackupListFlags[] = {
     {"format", 0, FlagType::kString, "Format the output with \"table\", \"json\" or a Go template"},
     {"quiet", 'q', FlagType::kBool, "Show only IDs or names"}};
@@ -133,6 +134,12 @@ CommandTable backup_commands() {
        "List the volumes and images in a backup",
        {kCredentialsFlags, kRecoveryKeyFlags, kBackupTimeFlags, kBackupListFlags},
        show_backup},
+      {"backup files",
+       "",
+       "[PATTERN]",
+       "List the files in a backup, or search all backups for a part of a name",
+       {kBackupFilesFlags, kBackupListFlags},
+       list_backup_files},
       {"backup check",
        "",
        "",
@@ -142,7 +149,7 @@ CommandTable backup_commands() {
       {"backup restore",
        "",
        "[TARGET]",
-       "Restore a whole backup on an empty machine, or one node, volume or file",
+       "Restore a whole backup on an empty machine, or one project, node, volume or file",
        {kCredentialsFlags, kRecoveryKeyFlags, kBackupTimeFlags, kBackupRestoreFlags},
        restore_backup},
       {"backup forget",

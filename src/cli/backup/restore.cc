@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "cli/backup/progress.h"
+#include "cli/backup/project.h"
 #include "cli/backup/selection.h"
 #include "cli/files/user_files.h"
 #include "cli/format/values.h"
@@ -12,7 +14,37 @@
 
 namespace panal::cli {
 
+static Result<> check_project_restore_flags(const Args& args) {
+  if (!is_valid_name(args.get("project"), /*min_length=*/1))
+    return invalid_flag_value("--project", args.get("project"), "name a stack or a Compose project");
+  if (!args.positional.empty() || args.has("credentials") || args.has("key-file"))
+    return fail(Code::kInvalid, "--project uses the configured target");
+  const std::set<std::string_view> own = {"exclude", "include", "project", "undo", "yes"};
+  for (const Flag& flag : kBackupRestoreFlags)
+    if (args.has(std::string(flag.name)) && !own.contains(flag.name))
+      return fail(Code::kInvalid, fmt::format("--{} and --project cannot be combined", flag.name));
+  for (const char* flag : {"at", "exclude", "include"})
+    if (args.has(flag) && args.get_bool("undo"))
+      return fail(Code::kInvalid, fmt::format("--{} and --undo cannot be combined", flag));
+  return {};
+}
+
+static Result<> check_file_restore_flags(const Args& args) {
+  for (const char* flag : {"in-place", "output"})
+    if (args.has(flag) && !args.has("path"))
+      return fail(Code::kInvalid, fmt::format("--{} needs --path", flag));
+  if (!args.has("path")) return {};
+  if (args.has("group")) return fail(Code::kInvalid, "--group and --path cannot be combined");
+  if (args.get_bool("in-place") + args.has("output") + args.has("to") > 1)
+    return fail(Code::kInvalid, "use only one of --in-place, --output and --to");
+  if (args.has("to-node") && !args.get_bool("in-place") && !args.has("to"))
+    return fail(Code::kInvalid, "with --path, --to-node needs --in-place or --to");
+  return {};
+}
+
 static Result<> check_restore_flags(const Args& args) {
+  for (const char* flag : {"exclude", "include", "undo", "yes"})
+    if (args.has(flag)) return fail(Code::kInvalid, fmt::format("--{} needs --project", flag));
   const bool is_part = args.has("volume") || args.has("node");
   if (!args.has("volume") && args.has("node") != args.has("to-node"))
     return fail(Code::kInvalid, args.has("node") ? "--node needs --volume or --to-node"
@@ -21,9 +53,6 @@ static Result<> check_restore_flags(const Args& args) {
     if (args.has(flag) && (is_part || args.positional.empty()))
       return fail(Code::kInvalid,
                   fmt::format("--{} applies only to the restore of everything from a TARGET", flag));
-  for (const char* flag : {"group", "to-node"})
-    if (args.has(flag) && args.has("path"))
-      return fail(Code::kInvalid, fmt::format("--{} and --path cannot be combined", flag));
   for (const char* flag : {"group", "output", "path", "to"})
     if (args.has(flag) && !args.has("volume"))
       return fail(Code::kInvalid, fmt::format("--{} needs --volume", flag));
@@ -34,12 +63,12 @@ static Result<> check_restore_flags(const Args& args) {
   for (const char* flag : {"volume", "path", "to", "to-node"})
     if (args.has(flag) && args.get(flag).empty())
       return fail(Code::kInvalid, fmt::format("--{} is empty", flag));
-  if (args.has("output") && !args.has("path")) return fail(Code::kInvalid, "--output needs --path");
-  if (args.has("to") && args.has("path"))
-    return fail(Code::kInvalid, "use --output instead of --to for the file of --path");
+  TRYV(check_file_restore_flags(args));
   TRYV(check_target_argument(args, "name a volume with --volume, and a backup with --at"));
   if (args.has("at") && args.positional.empty() && !is_part)
-    return fail(Code::kInvalid, "name the TARGET to restore everything from, or one volume with --volume");
+    return fail(
+        Code::kInvalid,
+        "name the TARGET to restore everything from, a project with --project, or one volume with --volume");
   return {};
 }
 
@@ -62,6 +91,11 @@ static Result<int> restore_part(const Session& session, BackupSelection selectio
   selection.destination = args.get("to-node");
   selection.includes_group = args.get_bool("group");
   selection.path = args.get("path");
+  if (args.has("path") && (args.get_bool("in-place") || args.has("to"))) {
+    TRY(const VolumeRestoreResult result, api.restore_file(selection));
+    print_restored({{result}});
+    return 0;
+  }
   if (args.has("path")) {
     TRYV(download([&](const client::BodySink& sink) { return api.dump(selection, sink); },
                   args.get("output")));
@@ -99,6 +133,10 @@ static Result<std::string> ask_for_survivors(const client::BackupApi& api, const
 Result<int> restore_backup(Session& session) {
   const Args& args = session.args;
   const client::BackupApi api(session.client);
+  if (args.has("project")) {
+    TRYV(check_project_restore_flags(args));
+    return restore_project(session);
+  }
   TRYV(check_restore_flags(args));
   TRYV(check_daemon_knows(session, {"group", "test", "surviving", "to-node"}));
   TRY(BackupSelection selection, selection_from(session));

@@ -59,22 +59,35 @@ Result<BackupLocation> location_from(const Session& session) {
   return location;
 }
 
-Result<BackupSelection> selection_from(const Session& session) {
+// A day may have 23 or 25 hours, so it counts back from noon.
+static std::string local_date(int days_ago) {
+  const WallTime now = wall_time_now();
+  const WallTime noon = parse_timestamp(format_local_time(now, "%Y-%m-%dT12:00:00"), now).value_or(now);
+  return format_local_time(noon - days_ago * 24h, "%Y-%m-%d");
+}
+
+Result<BackupSelection> parse_backup_time(const Args& args) {
   BackupSelection selection;
-  const std::string at = session.args.get("at");
+  std::string at = args.get("at");
+  if (at == "today" || at == "yesterday") at = local_date(at == "today" ? 0 : 1);
   const bool is_id = at.size() == 8 && at.find_first_not_of("0123456789abcdef") == at.npos;
   if (is_id) selection.id = at;
-  if (session.args.has("at") && !is_id) {
+  if (args.has("at") && !is_id) {
     // A date includes its whole day.
     const bool is_date = at.size() == 10 && at[4] == '-';
     const auto time = parse_timestamp(is_date ? at + "T23:59:59" : at, wall_time_now());
     // The start of an ID can pass for a number of seconds.
     if (!time || *time < WallTime(std::chrono::years(30)))
       return invalid_flag_value("--at", at,
-                                "use a backup's ID, a date such as 2027-01-31, a time such as "
+                                "use a backup's ID, yesterday, a date such as 2027-01-31, a time such as "
                                 "2027-01-31T14:00, or an age such as 48h");
     selection.before = *time + 1s - 1ns;  // Lists show whole seconds.
   }
+  return selection;
+}
+
+Result<BackupSelection> selection_from(const Session& session) {
+  TRY(BackupSelection selection, parse_backup_time(session.args));
   TRY(selection.location, location_from(session));
   return selection;
 }

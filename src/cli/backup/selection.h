@@ -7,6 +7,8 @@ namespace panal::cli {
 
 Result<std::string> read_secret_file(const std::string& file);
 Result<BackupLocation> location_without_key(const Args& args);
+// Reads only --at.
+Result<BackupSelection> parse_backup_time(const Args& args);
 // These two may ask for the recovery key.
 Result<BackupLocation> location_from(const Session& session);
 Result<BackupSelection> selection_from(const Session& session);

@@ -6,9 +6,11 @@
 #include "recovery/node/consistent_upload.h"
 #include "recovery/node/copy_comparison.h"
 #include "recovery/node/download.h"
+#include "recovery/node/file_download.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/inventory.h"
 #include "recovery/node/ledger.h"
+#include "recovery/node/project_steps.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/suspension.h"
 #include "recovery/node/uploader.h"
@@ -88,7 +90,9 @@ Task<Result<>> BackupNodes::call_other_node(Node node, NodeRequest request, Send
          co_await open_volume_call(swarm_.transport(), peer_address(swarm_.transport_settings(), node),
                                    node.meta.id, kBackupMethod));
   VolumeCall call(engine_.restic.loop, *stream, std::move(cancel),
-                  request.operation == "list" ? kInventoryTimeout : kItemTransferTimeout);
+                  request.operation == "list" || request.operation == project_restore::kSurvey
+                      ? kInventoryTimeout
+                      : kItemTransferTimeout);
   CO_TRYV(co_await call.write_message(encode_json(request)));
   for (size_t count = 0; count <= request.transfers.size() + 1; ++count) {
     CO_TRY(const std::string message, co_await call.read_message());
@@ -133,7 +137,17 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
            co_await has_data_of_copy(engine_, request.transfers.front().item, repository));
     co_return co_await send_reply({.has_kept_original = has_data});
   }
+  if (request.operation == project_restore::kSurvey)
+    co_return co_await send_reply(co_await project_restore::survey_node(engine_, request.project));
   const auto lock = co_await download_mutex_.lock(loop);
+  if (!request.project.empty()) {
+    CO_TRY(NodeReply reply, co_await project_restore::take_node_step(engine_, request, std::move(cancel)));
+    co_return co_await send_reply(std::move(reply));
+  }
+  if (request.operation == "file" && request.transfers.size() == 1) {
+    CO_TRY(NodeReply reply, co_await download_file(engine_, request, std::move(cancel)));
+    co_return co_await send_reply(std::move(reply));
+  }
   if (request.operation == "containers") {
     CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request)));
     co_return co_await send_reply({.notes = std::move(notes)});

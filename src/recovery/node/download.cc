@@ -1,89 +1,61 @@
 #include "recovery/node/download.h"
 
-#include "agent/volumes/retention.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/inventory.h"
+#include "recovery/node/replacement.h"
 
 namespace panal {
 
-static Task<Result<>> remove_directory(const BackupEngine& engine, std::string dir) {
-  HostFiles& files = engine.restic.files;
-  if (!files.exists(dir)) co_return Result<>{};
-  co_return co_await blocking(engine.restic.loop, [&] { return files.remove_tree(dir); }, Lane::kLong);
-}
+// ---- Local volumes and bind mounts
 
-// ---- Local volumes
-
-static Result<> check_not_running(const BackupEngine& engine, const std::string& name) {
-  for (const std::string& id : engine.containers.records().containers_using_volume(name))
-    if (const LivePtr user = engine.containers.records().get(id);
-        user && is_running(user->record.state.phase))
-      return fail(Code::kConflict, "container " + user->record.name + " is using volume " + name +
-                                       ": stop it or scale its service to 0, or restore to another name");
-  return {};
-}
-
-// Moves the volume's files to a new volume, and returns its name.
-static Task<Result<std::string>> set_data_aside(const BackupEngine& engine, Volume volume) {
-  const std::string name =
-      unused_name(volume.name + "-before-restore-" + minute_stamp(engine.restic.loop.wall_now()),
-                  [&engine](const std::string& other) { return engine.volumes.find(other).has_value(); });
-  const Labels labels = {{kReplacedDataLabel, volume.name}};
-  bool is_created = false;
-  CO_TRY(const Volume* created, co_await engine.volumes.ensure(name, "local", labels, {}, is_created));
-  const std::string dir = created->mountpoint;
-  CO_TRYV(co_await engine.volumes.sync());
-  CO_TRYV(engine.restic.files.rename(volume.mountpoint, dir));
-  engine.volumes.changed.emit(name);
-  co_return name;
-}
-
-static Task<Result<std::string>> replace_local_data(const BackupEngine& engine, Volume volume,
-                                                    std::string snapshot, Repository& repository) {
-  HostFiles& files = engine.restic.files;
-  const std::string parent = volume.mountpoint.substr(0, volume.mountpoint.rfind('/'));
-  const std::string staged = parent + "/_restore";
-  CO_TRYV(check_not_running(engine, volume.name));
-  CO_TRYV(co_await remove_directory(engine, staged));
-  CO_TRYV(files.make_dirs(staged));
-  Result<> extracted = co_await repository.extract(std::move(snapshot), staged);
-  if (extracted) extracted = check_not_running(engine, volume.name);
-  if (!extracted) {
-    (void)co_await remove_directory(engine, staged);  // The next restore removes it, too.
-    co_return fail(extracted.error());
+static Task<Result<>> replace_data(const BackupEngine& engine, const NodeRequest& request,
+                                   Repository& repository, NodeReply& reply) {
+  const BackupItem& item = request.transfers.front().item;
+  CO_TRYV(check_is_not_in_use(engine, item));
+  CO_TRY(const DataReplacement replacement, co_await DataReplacement::open(engine, request));
+  CO_TRY(reply.kept_paths, co_await replacement.inspect());
+  Result<> result = co_await replacement.stage(repository, reply);
+  if (result) result = check_is_not_in_use(engine, item);
+  if (result) {
+    result = co_await replacement.exchange(reply.kept_paths, reply);
+    if (!result && !co_await replacement.revert(reply.kept_paths, reply))
+      result.error().message += "; some of its files may be in a directory or volume named before-restore";
   }
-
-  std::string saved_as;
-  const auto read = [](HostFiles& own, const std::string& dir) { return own.is_empty_dir(dir); };
-  const auto is_empty = co_await engine.restic.shares.access(UserPath(volume.mountpoint), read);
-  if (!is_empty && is_empty.error().code != Code::kNotFound) co_return fail(is_empty.error());
-  if (!is_empty.value_or(true)) {
-    CO_TRY(saved_as, co_await set_data_aside(engine, volume));
-  }
-  CO_TRYV(files.rename(staged, volume.mountpoint));
-  CO_TRYV(co_await engine.restic.host.sync_file_system(parent));
-  co_return saved_as;
+  co_await replacement.remove_staged();
+  if (result) co_await replacement.remove_previous_if_empty(reply);
+  co_return result;
 }
 
-static Task<Result<std::string>> download_local_volume(const BackupEngine& engine, BackupItem item,
-                                                       Repository& repository) {
-  Volumes& volumes = engine.volumes;
-  if (const auto other = volumes.find(item.name);
-      other && ((*other)->driver != "local" || (*other)->options.contains("device")))
-    co_return fail(Code::kConflict, "volume " + item.name + " exists with another driver or a device");
-  bool is_created = false;
-  CO_TRY(const Volume* found, co_await volumes.ensure(item.name, "local", item.labels, {}, is_created));
-  volumes.lock(item.name);
-  auto saved_as = co_await replace_local_data(engine, *found, item.copy.snapshot, repository);
-  volumes.unlock(item.name);
+static Task<Result<>> download_local_volume(const BackupEngine& engine, const NodeRequest& request,
+                                            Repository& repository, NodeReply& reply) {
+  const std::string& name = request.transfers.front().item.name;
+  const bool is_created = !engine.volumes.find(name);
+  engine.volumes.lock(name);
+  const auto replaced = co_await replace_data(engine, request, repository, reply);
+  engine.volumes.unlock(name);
   // An empty volume would pass for the restored one. If the removal fails, the first error matters more.
-  if (!saved_as && is_created && engine.containers.records().containers_using_volume(item.name).empty())
-    (void)co_await volumes.remove(item.name, /*force=*/false);
-  co_return saved_as;
+  if (!replaced && is_created && engine.containers.records().containers_using_volume(name).empty())
+    (void)co_await engine.volumes.remove(name, /*force=*/false);
+  co_return replaced;
 }
 
-static Task<Result<>> create_volume_with_options(const BackupEngine& engine, BackupItem item) {
+static Task<Result<>> download_bind_mount(const BackupEngine& engine, const NodeRequest& request,
+                                          Repository& repository, NodeReply& reply) {
+  const BackupItem& item = request.transfers.front().item;
+  const auto check = [item](HostFiles& files, const std::string&) { return check_place(files, item); };
+  CO_TRY(const std::string warning, co_await engine.restic.shares.access(UserPath(item.host_path()), check));
+  if ((request.replaces_data || request.skips_damaged_files) && !request.is_covered) {
+    CO_TRYV(co_await replace_data(engine, request, repository, reply));
+  } else {
+    CO_TRYV(co_await download_host_path(engine, request, repository));
+    reply.warning = repository.extract_warning();
+  }
+  if (!warning.empty()) reply.warning = warning + (reply.warning.empty() ? "" : "; " + reply.warning);
+  co_return Result<>{};
+}
+
+Task<Result<>> create_volume_with_options(const BackupEngine& engine, BackupItem item) {
   const std::string driver = item.driver.empty() ? "local" : item.driver;
   bool is_created = false;
   CO_TRY(const Volume* volume,
@@ -96,7 +68,7 @@ static Task<Result<>> create_volume_with_options(const BackupEngine& engine, Bac
 
 // ---- Requests
 
-static Task<Result<>> check_copy_exists(Repository& repository, std::string snapshot) {
+Task<Result<>> check_copy_exists(Repository& repository, std::string snapshot) {
   auto found = co_await repository.find({snapshot});
   if (!found && found.error().code == Code::kNotFound)
     found.error().message += ", and --at selects another backup";
@@ -120,13 +92,12 @@ static Task<Result<NodeReply>> download_cluster_volumes(const BackupEngine& engi
   const auto extract = [&](std::string volume, std::string dir) -> Task<Result<>> {
     if (!transfers.contains(volume)) co_return fail(Code::kConflict, "the volume was removed meanwhile");
     Repository repository(engine.restic, request.access(*transfers[volume]), cancel);
-    CO_TRYV(co_await repository.extract(transfers[volume]->item.copy.snapshot, std::move(dir)));
-    if (reply.warning.empty()) reply.warning = repository.extract_warning();
-    co_return Result<>{};
+    co_return co_await extract_item(engine, request, transfers[volume]->item, repository, std::move(dir),
+                                    reply);
   };
   // Only a running container makes them a group.
   const bool are_idle = std::ranges::all_of(volumes, [&engine](const ExportableVolume& volume) {
-    return check_not_running(engine, volume.name).has_value();
+    return check_is_not_in_use(engine, {.name = volume.name}).has_value();
   });
   for (const ExportableVolume& volume : volumes) {
     CO_TRY(const std::string saved_as,
@@ -176,14 +147,10 @@ Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeReq
     if (is_image) {
       CO_TRYV(co_await download_image(engine, item, repository));
     } else if (is_host_path) {
-      CO_TRY(reply.warning, co_await download_host_path(engine, request, repository));
+      CO_TRYV(co_await download_bind_mount(engine, request, repository, reply));
     } else {
-      CO_TRY(reply.saved_as, co_await download_local_volume(engine, item, repository));
-      if (const auto saved = engine.volumes.find(reply.saved_as))
-        reply.saved_origin.created = (*saved)->created;
+      CO_TRYV(co_await download_local_volume(engine, request, repository, reply));
     }
-    if (!repository.extract_warning().empty())
-      reply.warning += (reply.warning.empty() ? "" : "; ") + repository.extract_warning();
   }
   if (!is_image) reply.origin = (co_await find_data(engine, item)).value_or(FoundData{}).origin;
   co_return reply;

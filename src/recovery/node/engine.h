@@ -3,6 +3,7 @@
 #include "agent/volumes/trees.h"
 #include "engine/containers/containers.h"
 #include "io/path_facts.h"
+#include "io/tree_mover.h"
 #include "io/tree_reader.h"
 #include "recovery/storage/repository.h"
 
@@ -26,6 +27,7 @@ struct BackupEngine {
   std::string machine_id;  // SystemInfo::id
   ReadPathFacts read_path_facts;
   ReadTree read_tree;
+  TreeMover& mover;
 };
 
 }  // namespace panal

@@ -79,8 +79,7 @@ static bool is_in_mount_table(HostFiles& files, const std::string& table, const 
                              });
 }
 
-// The data must not land on the root disk only because a link or a disk is still missing. Returns a warning.
-static Result<std::string> check_place(HostFiles& files, const BackupItem& item) {
+Result<std::string> check_place(HostFiles& files, const BackupItem& item) {
   const std::string path = item.host_path();
   const auto parent = files.real_path(parent_of(path));
   if (!item.real_path.empty() && !files.exists(path) &&
@@ -101,6 +100,16 @@ static Result<std::string> check_place(HostFiles& files, const BackupItem& item)
     return fail(Code::kConflict,
                 fmt::format("it was on a disk at {}: mount one there, or else create that directory", disk));
   return fmt::format("it was on a disk at {}, where nothing is mounted now", disk);
+}
+
+Result<std::string> create_host_path(HostFiles& files, const BackupItem& item) {
+  const std::string path = item.host_path();
+  TRYV(check_place(files, item));
+  TRYV(create_parents(files, path, item.parents));
+  if (!item.is_file && !files.exists(path)) TRYV(files.make_dirs(path, 0755));
+  if (files.exists(path)) return files.real_path(path);
+  TRY(const std::string parent, files.real_path(parent_of(path)));
+  return clean_absolute_path(parent + path.substr(path.rfind('/')));
 }
 
 // Creates the parents, and the directory with its marker. It fails rather than replace a file.
@@ -134,28 +143,27 @@ static Result<bool> is_restored(HostFiles& files, const BackupItem& item, bool i
   return has_other_files(files, path, {});
 }
 
-// A container would go on with the directory that was moved away.
-static Result<> check_no_user_runs(const MountUsers& users, const BackupItem& item) {
+Result<> check_is_not_in_use(const BackupEngine& engine, const BackupItem& item) {
+  const MountUsers users(engine.containers, {});
+  const std::string path = item.host_path();
   for (const LivePtr& user : users.of(item))
     if (is_running(user->record.state.phase))
       return fail(
           Code::kConflict,
-          fmt::format(
-              "container {} is using {}: stop it or scale its service to 0, or restore to another path",
-              user->record.name, item.host_path()));
+          fmt::format("container {} is using {}: stop it or scale its service to 0, or restore to another {}",
+                      user->record.name, path.empty() ? "volume " + item.name : path,
+                      path.empty() ? "name" : "path"));
   return {};
 }
 
-Task<Result<std::string>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
-                                             Repository& repository) {
+Task<Result<>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
+                                  Repository& repository) {
   const ResticHost& restic = engine.restic;
   const BackupItem& item = request.transfers.front().item;
   const std::string path = item.host_path();
   const UserPaths tree = {UserPath::tree(path)};
   const MountUsers users(engine.containers, {});
   CO_TRYV(co_await users.check_stays_in_grant(restic.shares, path));
-  CO_TRY(const std::string warning, co_await restic.shares.access_all(
-                                        tree, [item](HostFiles& files) { return check_place(files, item); }));
   // The leader repeats an item whose end it has not stored. Each whole restore has a writer of its own.
   const std::string receipt = repository.manifest_dir() + "/restored",
                     attempt = request.writer + item.copy.snapshot + path;
@@ -164,8 +172,8 @@ Task<Result<std::string>> download_host_path(const BackupEngine& engine, const N
     return is_restored(files, item, is_covered, has_receipt);
   };
   CO_TRY(const bool is_done, co_await restic.shares.access_all(tree, examine));
-  if (is_done) co_return warning;
-  CO_TRYV(check_no_user_runs(users, item));
+  if (is_done) co_return Result<>{};
+  CO_TRYV(check_is_not_in_use(engine, item));
 
   CO_TRYV(restic.files.make_dirs(repository.manifest_dir()));
   const auto prepare = [item, is_manual = request.is_manual, kept = request.nested_paths](HostFiles& files) {
@@ -175,7 +183,7 @@ Task<Result<std::string>> download_host_path(const BackupEngine& engine, const N
   if (item.is_file) {
     CO_TRYV(co_await repository.extract_file(item.copy.snapshot, path));
     CO_TRYV(restic.files.write_file(receipt, attempt));
-    co_return warning;
+    co_return Result<>{};
   }
   CO_TRYV(co_await restic.host.sync_file_system(path));
   CO_TRYV(co_await repository.extract(item.copy.snapshot, path, request.nested_paths));
@@ -183,7 +191,7 @@ Task<Result<std::string>> download_host_path(const BackupEngine& engine, const N
   const auto remove = [](HostFiles& files, const std::string& marker) { return files.remove_file(marker); };
   CO_TRYV(co_await restic.shares.access(UserPath(path + kUnfinishedMarker), remove));
   CO_TRYV(co_await restic.host.sync_file_system(path));
-  co_return warning;
+  co_return Result<>{};
 }
 
 }  // namespace panal

@@ -1,4 +1,4 @@
-// Restores a bind mount. It never replaces a file.
+// Restores a bind mount in its own directory, where it never replaces a file. replacement.h does that.
 #pragma once
 #include "engine/containers/host_mounts.h"
 #include "recovery/node/engine.h"
@@ -12,8 +12,16 @@ std::vector<ParentDirectory> describe_parents(HostFiles& files, std::string path
 // them. It fails if a directory that exists cannot be read.
 Result<bool> has_other_files(HostFiles& files, const std::string& dir, const std::vector<std::string>& kept);
 
-// Returns a warning, or an empty string.
-Task<Result<std::string>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
-                                             Repository& repository);
+// Returns a warning, or an empty string. The data must not land on the root disk only because a link or a
+// disk is still missing.
+Result<std::string> check_place(HostFiles& files, const BackupItem& item);
+// Creates what is missing of a bind mount, apart from a file itself. Returns its path without symbolic links.
+Result<std::string> create_host_path(HostFiles& files, const BackupItem& item);
+// Fails if a running container mounts the volume or the path, because it would go on with the previous data.
+Result<> check_is_not_in_use(const BackupEngine& engine, const BackupItem& item);
+
+// Call check_place() first.
+Task<Result<>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
+                                  Repository& repository);
 
 }  // namespace panal

@@ -3,6 +3,7 @@
 #pragma once
 #include "base/text.h"
 #include "model/backups_json.h"
+#include "recovery/node/inventory_messages.h"
 #include "recovery/storage/repository.h"
 #include "swarm/spec/backup_label.h"
 
@@ -14,7 +15,7 @@ struct Transfer {
 };
 
 struct NodeRequest {
-  std::string operation;  // "list", "upload", "download" or "containers"
+  std::string operation;  // See BackupNodes::handle().
   ServiceLabels service_labels;
   std::vector<std::string> images;  // list: the references of all services
   BackupTarget target;
@@ -34,6 +35,14 @@ struct NodeRequest {
   std::string containers;
   std::vector<std::string> restored;
   bool is_rehearsal = false;
+  bool replaces_data = false;  // download: a bind mount's present files are set aside, as a volume's are
+  bool skips_damaged_files = false;  // download: the others are restored
+  // file: its path in the item, and the host path to which it goes unless it returns in place.
+  std::string file_path, file_destination;
+  // The operations of project_steps.h. The stamp ends the names of the data that is set aside.
+  std::string project, stamp;
+  std::vector<std::string> mounted_paths;  // of the release; those below a bind mount stay in place
+  std::string saved_as;                    // as the exchange has reported it
 
   RepositoryAccess access(const Transfer& transfer) const {
     return {target, transfer.item.repository, transfer.password, writer};
@@ -51,8 +60,12 @@ struct NodeReply {
   DataOrigin origin;        // download: of the data that the item now has
   DataOrigin saved_origin;  // download: of `saved_as`, if that is a `local` volume
   bool has_kept_original = false;
-  bool is_target_full = false;     // upload: the cause of the error
-  std::vector<std::string> notes;  // containers: what did not return or start, and why
+  bool is_target_full = false;                         // upload: the cause of the error
+  std::vector<std::string> notes;                      // containers: what did not return or start, and why
+  std::vector<std::string> damaged_files, kept_paths;  // download: relative to the item
+  std::string placed_at;                               // file: its host path, unless it has returned in place
+  // The volumes and host paths that the containers outside a project mount, and the running ones among those.
+  std::vector<std::string> shared_mounts, busy_mounts;
 };
 // Makes a text from a node fit for the swarm's state.
 inline std::string limit_node_text(const std::string& text) {
@@ -86,6 +99,14 @@ void fields(A& a, NodeRequest& r) {
   a.opt("Containers", r.containers);
   a.opt("Restored", r.restored);
   a.opt("Rehearsal", r.is_rehearsal);
+  a.opt("ReplaceData", r.replaces_data);
+  a.opt("SkipDamagedFiles", r.skips_damaged_files);
+  a.opt("FilePath", r.file_path);
+  a.opt("FileDestination", r.file_destination);
+  a.opt("Project", r.project);
+  a.opt("Stamp", r.stamp);
+  a.opt("MountedPaths", r.mounted_paths);
+  a.opt("SavedAs", r.saved_as);
 }
 template <class A>
 void fields(A& a, NodeReply& r) {
@@ -100,6 +121,11 @@ void fields(A& a, NodeReply& r) {
   a.opt("KeptOriginal", r.has_kept_original);
   a.opt("TargetFull", r.is_target_full);
   a.opt("Notes", r.notes);
+  a.opt("DamagedFiles", r.damaged_files);
+  a.opt("KeptPaths", r.kept_paths);
+  a.opt("PlacedAt", r.placed_at);
+  a.opt("SharedMounts", r.shared_mounts);
+  a.opt("BusyMounts", r.busy_mounts);
 }
 
 }  // namespace panal

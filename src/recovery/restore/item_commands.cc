@@ -148,13 +148,50 @@ Task<Result<ItemsRestoreResult>> restore_volume(const BackupContext& context, Ba
     else
       placed.emplace_back(member, node_id);
   }
+  const NodeRequest options{.replaces_data = selection.new_name.empty(), .skips_damaged_files = true};
   for (const auto& [member, node_id] : placed) {
-    CO_TRYV(co_await restore.download(std::vector(1, member), node_id));
+    CO_TRYV(co_await restore.download(std::vector(1, member), node_id, options));
     if (std::string note = explain_unused_copy(context.objects.store(), member, node_id); !note.empty())
       restore.result.notes.push_back(std::move(note));
   }
-  for (const auto& [node_id, volumes] : cluster_volumes) CO_TRYV(co_await restore.download(volumes, node_id));
+  for (const auto& [node_id, volumes] : cluster_volumes)
+    CO_TRYV(co_await restore.download(volumes, node_id, options));
+  CO_TRYV(restore.check_is_intact());
   co_return std::move(restore.result);
+}
+
+Task<Result<VolumeRestoreResult>> restore_file(const BackupContext& context, BackupSelection selection,
+                                               Cancel cancel) {
+  const std::string path = clean_path(selection.path);
+  if (path.empty()) co_return fail(Code::kInvalid, "omit --path to restore the whole item");
+  if (!selection.new_name.empty() && !selection.new_name.starts_with('/'))
+    co_return fail(Code::kInvalid, "--to needs an absolute path for a file");
+  CO_TRYV(co_await context.objects.catch_up());
+  CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, cancel));
+  CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
+  CO_TRY(BackupItem item, find_item(manifest, selection));
+  if (item.is_file || item.kind == BackupKind::kImage)
+    co_return fail(Code::kInvalid, item.name + " is no directory: omit --path");
+  match_existing_kind(context, item);
+  CO_TRY(const std::string node_id, choose_destination(context, manifest, selection, item));
+  const std::string node =
+      context.objects.store() ? node_name(*context.objects.store(), node_id) : context.hostname;
+
+  auto reply = co_await context.nodes.ask(node_id,
+                                          {.operation = "file",
+                                           .target = archive.target(),
+                                           .writer = archive.writer(),
+                                           .transfers = {{item, archive.access(item.repository).password}},
+                                           .file_path = path,
+                                           .file_destination = selection.new_name},
+                                          cancel);
+  if (!reply && reply.error().code == Code::kUnsupported)
+    reply.error().message += ": the node may need an upgrade";
+  if (!reply)
+    co_return fail(wrap(fmt::format("restore {} of {} on {}", path, item.name, node), reply.error()));
+  co_return VolumeRestoreResult{
+      reply->placed_at.empty() ? path + " in " + item.name : limit_node_text(reply->placed_at), node,
+      item.copy.time, limit_node_text(reply->saved_as), limit_node_text(reply->warning)};
 }
 
 Task<Result<>> dump_from_backup(const BackupContext& context, BackupSelection selection, Sink sink,
@@ -168,7 +205,8 @@ Task<Result<>> dump_from_backup(const BackupContext& context, BackupSelection se
   const auto dumped = co_await repository.dump(item.copy.snapshot, path, std::move(sink));
   if (dumped || !dumped.error().message.contains("not found in snapshot")) co_return dumped;
   co_return fail(Code::kNotFound,
-                 fmt::format("{} has no file {} in backup {}; the path starts at the volume's root",
+                 fmt::format("{} has no file {} in backup {}; the path starts at the volume's root, and "
+                             "\"panal backup files NAME\" searches all backups",
                              item.name, selection.path, manifest.id));
 }
 

@@ -10,14 +10,48 @@
 
 namespace panal {
 
+ItemDecision describe_restore(const BackupItem& item, const std::string& node_id, const NodeReply& reply) {
+  return {.item_id = item.id,
+          .snapshot = item.copy.snapshot,
+          .node_id = node_id,
+          .origin = reply.origin,
+          .saved_as = reply.saved_as,
+          .saved_origin = reply.saved_origin,
+          .kind = item.kind,
+          .name = item.name};
+}
+
+static std::string describe_damage(const std::string& name, std::vector<std::string> files) {
+  constexpr size_t kMaxNamedFiles = 20;
+  const size_t count = files.size();
+  files.resize(std::min(count, kMaxNamedFiles));
+  for (std::string& file : files) file = limit_node_text(file);
+  return fmt::format("{} now lacks {} that {} damaged in this backup: {}{}", name,
+                     count == 1 ? "a file" : fmt::format("{} files", count), count == 1 ? "is" : "are",
+                     join(files, ", "), count > files.size() ? " and more" : "");
+}
+
+Result<> ItemRestore::check_is_intact() const {
+  if (damage_.empty()) return {};
+  std::string text = join(damage_, "; ") + ". The other files are restored, and --at selects another backup";
+  for (const VolumeRestoreResult& item : result.items)
+    if (!item.saved_as.empty())
+      text += fmt::format(". The previous data of {} is kept as {}", item.name, item.saved_as);
+  return fail(Code::kInternal, text);
+}
+
 Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string node_id,
                                      NodeRequest request) {
   request.is_manual = true;
-  request.is_covered = std::ranges::any_of(
-      restored, [&items](const BackupItem& outer) { return covers(outer, items.front()); });
+  // A replacement leaves the other items below its directory in place.
+  request.is_covered = std::ranges::any_of(restored, [&](const BackupItem& outer) {
+    return covers(outer, items.front()) &&
+           !(request.replaces_data && items.front().host_path().starts_with(outer.host_path() + "/"));
+  });
   for (const BackupItem& inner : restored)
     if (std::string path = nested_path(inner, items.front()); !path.empty())
       request.nested_paths.push_back(std::move(path));
+  const std::vector<std::string> nested = request.nested_paths;
   const Store* store = context_.objects.store();
   const std::string node = store ? node_name(*store, node_id) : context_.hostname;
   const auto reply = co_await restore_items_on(context_, archive_, node_id, items, std::move(request));
@@ -25,6 +59,12 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
     co_return fail(wrap(fmt::format("{}restore {} on {}", describe_progress(), items.front().name, node),
                         reply.error()));
 
+  if (!reply->damaged_files.empty())
+    damage_.push_back(describe_damage(items.front().name, reply->damaged_files));
+  for (const std::string& path : reply->kept_paths)
+    if (std::ranges::count(nested, path) == 0)
+      result.notes.push_back(fmt::format("{}/{} is another mount, and has stayed as it was",
+                                         items.front().host_path(), limit_node_text(path)));
   for (const BackupItem& item : items) {
     restored.push_back(item);
     // A node that has the image of a digest has exactly what the backup has.
@@ -37,14 +77,11 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
       result.items.push_back({item.name, node, item.copy.time, reply->saved_as, reply->warning});
   }
   std::vector<ItemDecision> decisions;
-  for (const BackupItem& item : items)
-    if (!item.id.empty() && !has_live_source(item, node_id))
-      decisions.push_back({.item_id = item.id,
-                           .snapshot = item.copy.snapshot,
-                           .node_id = node_id,
-                           .origin = items.size() > 1 ? find_volume_origin(item.name) : reply->origin,
-                           .saved_as = reply->saved_as,
-                           .saved_origin = reply->saved_origin});
+  for (const BackupItem& item : items) {
+    if (item.id.empty() || has_live_source(item, node_id)) continue;
+    decisions.push_back(describe_restore(item, node_id, *reply));
+    if (items.size() > 1) decisions.back().origin = find_volume_origin(item.name);
+  }
   if (decisions.empty()) co_return Result<>{};
   // After a failure, the backups only keep the old record, too.
   (void)co_await context_.objects.edit_all([&](ObjectEdit& edit) -> Result<> {

@@ -4,6 +4,9 @@
 
 namespace panal {
 
+// Tells the next backup that a node has restored the item.
+ItemDecision describe_restore(const BackupItem& item, const std::string& node_id, const NodeReply& reply);
+
 class ItemRestore {
  public:
   ItemRestore(const BackupContext& context, const BackupArchive& archive)
@@ -11,6 +14,9 @@ class ItemRestore {
 
   // Several items must be the cluster volumes of one group. Those with an ID continue their records.
   Task<Result<>> download(std::vector<BackupItem> items, std::string node_id, NodeRequest request = {});
+
+  // Fails if damaged files were skipped, and then says what the others have replaced.
+  Result<> check_is_intact() const;
 
   ItemsRestoreResult result;
   std::vector<BackupItem> restored;
@@ -22,6 +28,7 @@ class ItemRestore {
 
   const BackupContext& context_;
   const BackupArchive& archive_;
+  std::vector<std::string> damage_;  // a sentence for each item
 };
 
 }  // namespace panal

@@ -11,8 +11,8 @@ namespace panal {
 static constexpr size_t kMaxContainerNotes = 100;
 static constexpr int kMaxRestoreConflicts = 10;
 
-static Task<Result<>> propose_until_current(const BackupContext& context,
-                                            std::function<Result<Command>(const Store&)> build) {
+Task<Result<>> propose_until_current(const BackupContext& context,
+                                     std::function<Result<Command>(const Store&)> build) {
   const ManagerPtr manager = context.swarm.manager();
   for (int conflicts = 0; manager; ++conflicts) {
     CO_TRY(Command command, build(manager->store()));

@@ -4,6 +4,9 @@
 
 namespace panal {
 
+// Builds the command again if another write comes first. Outside a swarm, it does nothing.
+Task<Result<>> propose_until_current(const BackupContext& context,
+                                     std::function<Result<Command>(const Store&)> build);
 // Makes a node download the items. `request` has the options.
 Task<Result<NodeReply>> restore_items_on(const BackupContext& context, const BackupArchive& archive,
                                          std::string node_id, std::vector<BackupItem> items,

@@ -1,0 +1,312 @@
+#include "recovery/project/plan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "recovery/backups/item_records.h"
+#include "recovery/node/project_steps.h"
+#include "recovery/project/release.h"
+#include "recovery/restore/item_selection.h"
+#include "recovery/restore/overlaps.h"
+#include "recovery/state/item_users.h"
+#include "swarm/spec/policies.h"
+
+namespace panal::project_restore {
+namespace {
+
+using Copies = std::vector<const BackupItem*>;
+
+bool has_name(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::count(names, name) > 0;
+}
+
+std::string format_time(WallTime time) { return rfc3339(std::chrono::floor<std::chrono::seconds>(time)); }
+
+class Planner {
+ public:
+  explicit Planner(const PlanInput& input)
+      : input_(input), manifest_(input.manifest), project_(input.project), release_(state_.restored) {}
+
+  Result<State> run() {
+    state_.project = project_;
+    state_.backup_id = manifest_.id;
+    state_.backup_time = manifest_.time;
+    TRYV(add_release());
+    std::map<ItemPlace, Copies> places;
+    for (const BackupItem& item : manifest_.items)
+      if (item.kind == BackupKind::kImage)
+        add_image(item);
+      else if (is_mounted(item))
+        places[place_of(item)].push_back(&item);
+    for (const auto& [place, copies] : places) TRYV(add_item(copies));
+    for (const auto* names : {&input_.request.included, &input_.request.excluded})
+      for (const std::string& name : *names)
+        if (!used_names_.contains(name))
+          return fail(Code::kNotFound,
+                      fmt::format("project {} has no item {} in backup {}", project_, name, manifest_.id));
+    keep_nested_items();
+    add_release_notes();
+    return std::move(state_);
+  }
+
+ private:
+  // ---- Nodes
+
+  // Any node can claim a name, so only the ID or the machine counts, unless there is no choice.
+  Result<std::string> find_present_node(const std::string& former_id, const std::string& name) const {
+    const PresentNodes& nodes = input_.nodes;
+    const auto former = std::ranges::find(manifest_.nodes, former_id, &BackupNode::id);
+    std::vector<std::string> found;
+    for (const auto& [id, node] : nodes)
+      if (former != manifest_.nodes.end() && !node.machine.empty() && node.machine == former->machine &&
+          node.survey)
+        found.push_back(id);
+    if (nodes.contains(former_id) && (nodes.at(former_id).survey || found.empty())) found = {former_id};
+    if (nodes.size() == 1 && manifest_.nodes.size() <= 1) found = {nodes.begin()->first};
+    if (found.size() != 1)
+      return fail(Code::kConflict,
+                  fmt::format("a part of the project was on {0}, which is gone: run \"panal backup "
+                              "restore --node {0} --to-node NODE\"",
+                              name));
+    return check_responds(found.front());
+  }
+
+  Result<std::string> check_responds(const std::string& id) const {
+    if (!input_.nodes.contains(id))
+      return fail(Code::kUnavailable, "a node of the project has left the swarm");
+    const PresentNode& node = input_.nodes.at(id);
+    if (!node.survey) return fail(wrap("node " + node.name, node.survey.error()));
+    return id;
+  }
+
+  // ---- The release
+
+  Result<> add_containers(const BackupNode& node) {
+    TRY(const std::string records, select_containers(node.containers, project_));
+    if (records.empty() || node.removed_after != WallTime{}) return {};
+    TRY(const std::string id, find_present_node(node.id, node.name));
+    TRY(auto saved, decode_json<StandaloneState>(records));
+    // The project may have been stopped for the backup.
+    if (std::ranges::none_of(saved.containers,
+                             [](const auto& c) { return is_running(c.record.state.phase); }))
+      for (StandaloneContainer& container : saved.containers)
+        if (container.record.desired_state == DesiredState::kStopped)
+          container.record.state.phase = Phase::kRunning;
+    release_.containers[id] = encode_json(saved);
+    TRY(mounts_[node.id], list_container_mounts(release_, id));
+    for (const StandaloneContainer& container : saved.containers)
+      for (const StandaloneImage& image : container.images)
+        images_.insert({node.id, image.has_reference ? image.reference : image.id});
+    return {};
+  }
+
+  Result<> add_release() {
+    for (const BackupNode& node : manifest_.nodes) TRYV(add_containers(node));
+    if (input_.backup) TRYV(add_swarm_part(*input_.backup, project_, release_));
+    if (release_.containers.empty() && release_.services.empty())
+      return fail(
+          Code::kNotFound,
+          fmt::format("backup {} has no container or service of project {}: --at selects another backup, "
+                      "and --volume restores data alone",
+                      manifest_.id, project_));
+    if (!input_.store && !release_.services.empty())
+      return fail(Code::kConflict, "the project had swarm services, but this machine is in no swarm");
+    if (!input_.store) release_ = {.containers = release_.containers};
+    if (std::optional<ProjectHome>& home = release_.at_home.home) {
+      TRY(home->node_id, find_present_node(home->node_id, home->hostname));
+      home->machine_id = input_.nodes.at(home->node_id).machine;
+    }
+    return {};
+  }
+
+  void add_image(const BackupItem& item) {
+    const auto runs_it = [&item](const RecordedSpec& recorded) {
+      return recorded.spec.task.container.image == item.name;
+    };
+    if (item.has_copy() && (item.is_node_image ? images_.contains({item.node_id, item.name})
+                                               : std::ranges::any_of(release_.services, runs_it)))
+      state_.images.push_back(item);
+  }
+
+  void add_release_notes() {
+    for (RecordedSpec& recorded : release_.services) {
+      ServiceSpec& spec = recorded.spec;
+      if (spec.labels.erase(kFollowTagLabel) > 0)
+        note("service {} loses the label {}, so its automatic updates pause until the next deployment",
+             spec.name, kFollowTagLabel);
+      if (!spec.task.container.image.contains("sha256:"))
+        note("service {} has no pinned image, so it runs what {} names now, which may be a later build",
+             spec.name, spec.task.container.image);
+      for (const Mount& mount : spec.task.container.mounts)
+        if (!mount.read_only && !mount.source.empty() && !mount.source.contains("{{"))
+          note_if_uncovered(mount.source.starts_with('/') ? clean_absolute_path(mount.source) : mount.source);
+    }
+    for (const auto& [node_id, mounts] : mounts_)
+      for (const auto& [name, is_writable] : mounts)
+        if (is_writable) note_if_uncovered(name);
+    if (input_.backup && input_.backup->stacks.contains(project_) &&
+        input_.backup->stacks.at(project_).active_deployment())
+      note("the backup was taken during a deployment of {}, so it may have parts of two releases", project_);
+    note("the next deployment or \"compose up\" applies the Compose file as it is then");
+  }
+
+  void note_if_uncovered(const std::string& name) {
+    if (covered_names_.insert(name).second && !name.ends_with(".sock"))
+      note("{} is not in the backup, and keeps its present data", name);
+  }
+
+  template <class... Args>
+  void note(fmt::format_string<Args...> format, Args&&... args) {
+    state_.notes.push_back(fmt::format(format, std::forward<Args>(args)...));
+  }
+
+  // ---- Items
+
+  bool is_own(const Service* service) const { return stack_of(service->spec.labels) == project_; }
+  bool is_own(const BackupOwner& owner) const {
+    const auto is_named = [&owner](const RecordedSpec& recorded) {
+      return recorded.spec.name == owner.service;
+    };
+    return owner.container.starts_with(project_ + "/") || std::ranges::any_of(release_.services, is_named);
+  }
+
+  // A service's other nodes may have volumes of the same name, which it has left behind.
+  bool is_mounted(const BackupItem& item) const {
+    if (mounts_.contains(item.node_id) && mounts_.at(item.node_id).contains(item.name)) return true;
+    if (!input_.backup || item.loss == DataLoss::kNodeGone) return false;
+    if (item.is_per_node() && !item.owners.empty() &&
+        std::ranges::none_of(item.owners,
+                             [this](const BackupOwner& owner) { return is_own(owner) && !owner.has_left; }))
+      return false;
+    return std::ranges::any_of(services_needing(*input_.backup, item),
+                               [this](auto* service) { return is_own(service); });
+  }
+
+  bool is_shared(const BackupItem& item, const NodeReply& survey) const {
+    return has_name(survey.shared_mounts, item.name) || has_name(survey.busy_mounts, item.name) ||
+           (input_.store && !std::ranges::all_of(services_needing(*input_.store, item),
+                                                 [this](auto* service) { return is_own(service); }));
+  }
+
+  bool is_named(const std::vector<std::string>& names, const BackupItem& item) {
+    const auto found = std::ranges::find_if(names, [&item](const std::string& name) {
+      return name == item.id || (name.starts_with('/') ? clean_absolute_path(name) : name) == item.name;
+    });
+    if (found != names.end()) used_names_.insert(*found);
+    return found != names.end();
+  }
+
+  std::string explain_choice(const BackupItem& lost, const BackupItem* current) const {
+    std::string text = fmt::format("the {} on {} {} before backup {}. Choose its data:", lost.description(),
+                                   lost.node, describe(lost.loss), manifest_.id);
+    const BackupSummary* earlier = nullptr;
+    for (const BackupSummary& backup : input_.backups)
+      if (!backup.is_foreign && backup.time <= lost.copy.time) earlier = &backup;
+    if (earlier)
+      text +=
+          fmt::format(" --at {} returns the whole project to {};", earlier->id, format_time(earlier->time));
+    text += fmt::format(" --include {} takes its last copy, of {}", lost.id, format_time(lost.copy.time));
+    if (current)
+      text += fmt::format(
+          "; --include {} takes what was in its place afterwards, which may have been initialized anew",
+          current->id);
+    return text;
+  }
+
+  // A backup's ID asks for the data of that moment.
+  Result<const BackupItem*> choose_copy(const Copies& copies) {
+    const BackupItem *current = nullptr, *lost = nullptr, *newest = copies.front();
+    for (const BackupItem* item : copies) {
+      if (has_name(input_.request.included, item->id)) return item;
+      if (!item->has_vanished()) current = item;
+      if (item->is_lost() && item->has_data() && (!lost || lost->copy.time < item->copy.time)) lost = item;
+      if (newest->copy.time < item->copy.time) newest = item;
+    }
+    if (lost && input_.request.backup_id.empty())
+      return fail(Code::kConflict, explain_choice(*lost, current));
+    if (lost && current)
+      note("the backup also has the last copy of the {} that {}, which --include {} selects",
+           lost->description(), describe(lost->loss), lost->id);
+    return current ? current : newest;
+  }
+
+  Result<std::string> find_destination(const BackupItem& item) const {
+    const ClusterVolume* volume = input_.store && item.kind == BackupKind::kClusterVolume
+                                      ? input_.store->volume_by_name(item.name)
+                                      : nullptr;
+    if (!volume || volume->primary.empty()) return find_present_node(item.node_id, item.node);
+    const Node* primary = input_.store->node(volume->primary);
+    if (!primary || primary->state == NodeState::kDown)
+      return fail(Code::kUnavailable, explain_lost_primary(item.name));
+    return check_responds(volume->primary);
+  }
+
+  Result<> add_item(const Copies& copies) {
+    const BackupItem& first = *copies.front();
+    covered_names_.insert(first.name);
+    bool is_included = false, is_excluded = false;
+    for (const BackupItem* copy : copies) {
+      is_included |= is_named(input_.request.included, *copy);
+      is_excluded |= is_named(input_.request.excluded, *copy);
+    }
+    if (is_excluded) return {};
+    TRY(const std::string node_id, find_destination(first));
+    const PresentNode& node = input_.nodes.at(node_id);
+    if (!is_included && is_shared(first, *node.survey)) {
+      note("{0} keeps its present data, because others use it; --include {0} restores it", first.name);
+      return {};
+    }
+    if (has_name(node.survey->busy_mounts, first.name))
+      return fail(Code::kConflict, fmt::format("a container outside the project is using {} on {}: stop it",
+                                               first.name, node.name));
+
+    TRY(const BackupItem* item, choose_copy(copies));
+    if (!item->has_copy() || (!item->error.empty() && !is_included))
+      return fail(
+          Code::kConflict,
+          fmt::format(
+              "backup {0} has failed to copy {1} ({2}): --at selects another backup, {3}and --exclude "
+              "{1} keeps the present data",
+              manifest_.id, item->name, item->error,
+              item->has_copy() ? "--include " + item->name + " takes its earlier copy, " : ""));
+    if (!item->copy.warning.empty()) note("{}: {}", item->name, item->copy.warning);
+    state_.items.push_back({*item, node_id, node.name});
+    return {};
+  }
+
+  // Two paths may lead to one directory, and one item may be below another.
+  void keep_nested_items() {
+    const auto resolve = [](const BackupItem& item) {
+      return item.real_path.empty() ? item.host_path() : item.real_path;
+    };
+    std::set<std::pair<std::string, std::string>> seen;
+    std::erase_if(state_.items, [&](const PlacedItem& placed) {
+      return !placed.item.host_path().empty() && !seen.insert({placed.node_id, resolve(placed.item)}).second;
+    });
+    for (PlacedItem& outer : state_.items) {
+      const std::string prefix = resolve(outer.item) + "/";
+      for (const BackupItem& inner : manifest_.items)
+        if (prefix != "/" && inner.node_id == outer.item.node_id && resolve(inner).starts_with(prefix) &&
+            covered_names_.contains(inner.name))
+          outer.kept_paths.push_back(resolve(inner).substr(prefix.size()));
+    }
+  }
+
+  const PlanInput& input_;
+  const BackupManifest& manifest_;
+  const std::string& project_;
+  State state_;
+  ProjectRelease& release_;
+  // By the ID of the node in the backup.
+  std::map<std::string, std::map<std::string, bool>> mounts_;
+  std::set<std::pair<std::string, std::string>> images_;
+  std::set<std::string> used_names_, covered_names_;
+};
+
+}  // namespace
+
+Result<State> plan_restore(const PlanInput& input) { return Planner(input).run(); }
+
+}  // namespace panal::project_restore

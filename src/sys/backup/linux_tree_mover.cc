@@ -1,0 +1,178 @@
+#include "sys/backup/linux_tree_mover.h"
+
+#include <fcntl.h>
+#include <linux/limits.h>
+#include <linux/openat2.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "base/in_root.h"
+#include "base/text.h"
+
+namespace panal {
+namespace {
+
+constexpr int kMaxCopiedDepth = 256;
+
+// A name in an open directory.
+struct DirEntry {
+  int dir;
+  std::string name;
+
+  std::optional<struct stat> stat() const {
+    struct stat info{};
+    if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;
+    return info;
+  }
+  Result<Fd> open(uint64_t flags) const {
+    Fd fd = open_resolved(dir, name, flags | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
+    if (fd) return fd;
+    if (errno == ELOOP) return fail(Code::kConflict, "a symbolic link leads to " + name);
+    return fail(sys_error(errno, "open", name));
+  }
+  Result<Fd> open_dir() const { return open(O_RDONLY | O_DIRECTORY); }
+  Result<Fd> create_dir() const {
+    if (::mkdirat(dir, name.c_str(), 0700) != 0 && errno != EEXIST)
+      return fail(sys_error(errno, "mkdir", name));
+    return open_dir();
+  }
+  // NFS lacks RENAME_NOREPLACE.
+  Result<> rename_to(const DirEntry& other) const {
+    if (other.stat()) return fail(sys_error(EEXIST, "rename to", other.name));
+    if (::renameat(dir, name.c_str(), other.dir, other.name.c_str()) == 0) return {};
+    return fail(sys_error(errno, "rename", name));
+  }
+};
+
+std::string path_of_open_dir(int fd) { return "/proc/self/fd/" + std::to_string(fd) + "/"; }
+std::string last_component(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+Result<Fd> open_parent_dir(const std::string& path) {
+  return DirEntry{AT_FDCWD, path.substr(0, std::max<size_t>(path.rfind('/'), 1))}.open_dir();
+}
+
+std::vector<std::string> list_attribute_names(int fd) {
+  std::string names(XATTR_LIST_MAX, '\0');
+  names.resize(static_cast<size_t>(std::max<ssize_t>(::flistxattr(fd, names.data(), names.size()), 1)) - 1);
+  return names.empty() ? std::vector<std::string>() : split(names, '\0');
+}
+
+// The destination may not support an extended attribute.
+Result<> copy_metadata(int from, int to, const struct stat& info, const std::string& name) {
+  if (::fchown(to, info.st_uid, info.st_gid) != 0) return fail(sys_error(errno, "chown", name));
+  for (const std::string& key : list_attribute_names(to))
+    if (!key.starts_with("security.")) (void)::fremovexattr(to, key.c_str());
+  for (const std::string& key : list_attribute_names(from)) {
+    std::string value(XATTR_SIZE_MAX, '\0');
+    if (const ssize_t size = ::fgetxattr(from, key.c_str(), value.data(), value.size()); size >= 0)
+      (void)::fsetxattr(to, key.c_str(), value.data(), static_cast<size_t>(size), 0);
+  }
+  const timespec times[] = {info.st_atim, info.st_mtim};
+  if (::fchmod(to, info.st_mode & 07777) != 0 || ::futimens(to, times) != 0)
+    return fail(sys_error(errno, "set the mode and times of", name));
+  return {};
+}
+
+bool belongs_to_restore(const std::string& name) {
+  return name.contains(kStagedSuffix) || name.contains(kReplacedSuffix) || name.contains(kRevertedSuffix);
+}
+
+Result<> move_entries_below(int from, int to, const std::vector<std::string>& kept,
+                            const std::string& prefix) {
+  struct stat own{};
+  if (::fstat(from, &own) != 0) return fail(sys_error(errno, "stat", prefix));
+  TRY(const auto names, list_dir(path_of_open_dir(from)));
+  for (const std::string& name : names) {
+    const std::string path = prefix + name;
+    if (path == "lost+found" || belongs_to_restore(name) || std::ranges::count(kept, path) > 0) continue;
+    const DirEntry source{from, name}, destination{to, name};
+    const auto is_below = [&path](const std::string& other) { return other.starts_with(path + "/"); };
+    const auto info = source.stat();
+    if (std::ranges::none_of(kept, is_below) || !info || !S_ISDIR(info->st_mode)) {
+      TRYV(source.rename_to(destination));
+      continue;
+    }
+    TRY(const Fd inner_from, source.open_dir());
+    TRY(const Fd inner_to, destination.create_dir());
+    TRYV(move_entries_below(inner_from.get(), inner_to.get(), kept, path + "/"));
+    (void)::unlinkat(from, name.c_str(), AT_REMOVEDIR);  // It stays if it has a kept path.
+  }
+  TRYV(copy_metadata(from, to, own, prefix + "."));
+  (void)::fsync(to);  // Some network file systems cannot sync a directory.
+  return {};
+}
+
+Result<> copy_special_file(const DirEntry& from, const DirEntry& to, const struct stat& info) {
+  const char* name = to.name.c_str();
+  char target[PATH_MAX + 1] = {};
+  const bool is_created = S_ISLNK(info.st_mode)
+                              ? ::readlinkat(from.dir, from.name.c_str(), target, PATH_MAX) >= 0 &&
+                                    ::symlinkat(target, to.dir, name) == 0
+                              : ::mknodat(to.dir, name, info.st_mode, info.st_rdev) == 0 &&
+                                    ::fchmodat(to.dir, name, info.st_mode & 0777, AT_SYMLINK_NOFOLLOW) == 0;
+  if (is_created && ::fchownat(to.dir, name, info.st_uid, info.st_gid, AT_SYMLINK_NOFOLLOW) == 0) return {};
+  return fail(sys_error(errno, "copy", from.name));
+}
+
+Result<> copy_dir_entry(const DirEntry& from, const DirEntry& to, int depth) {
+  const auto info = from.stat();
+  if (!info) return fail(sys_error(errno, "stat", from.name));
+  if (!S_ISDIR(info->st_mode) && !S_ISREG(info->st_mode)) return copy_special_file(from, to, *info);
+  TRY(const Fd source, from.open(O_RDONLY));
+  if (S_ISDIR(info->st_mode)) {
+    if (depth == kMaxCopiedDepth) return fail(Code::kTooLarge, "it has more than 256 levels of directories");
+    TRY(const Fd copy, to.create_dir());
+    TRY(const auto names, list_dir(path_of_open_dir(source.get())));
+    for (const std::string& name : names)
+      TRYV(copy_dir_entry({source.get(), name}, {copy.get(), name}, depth + 1));
+    return copy_metadata(source.get(), copy.get(), *info, from.name);
+  }
+  const Fd copy(::openat(to.dir, to.name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  ssize_t count = copy ? 1 : -1;
+  while (count > 0) count = ::sendfile(copy.get(), source.get(), nullptr, size_t{1} << 30);
+  if (count < 0) return fail(sys_error(errno, "copy", from.name));
+  return copy_metadata(source.get(), copy.get(), *info, from.name);
+}
+
+}  // namespace
+
+Result<> LinuxTreeMover::move_entries(const std::string& from, const std::string& to,
+                                      const std::vector<std::string>& kept) {
+  TRY(const Fd source, DirEntry{AT_FDCWD, from}.open_dir());
+  TRY(const Fd destination, DirEntry{AT_FDCWD, to}.open_dir());
+  return move_entries_below(source.get(), destination.get(), kept, /*prefix=*/"");
+}
+
+Result<bool> LinuxTreeMover::place(const std::string& from, const std::string& to,
+                                   const std::string& saved_as) {
+  TRY(const Fd source_dir, open_parent_dir(from));
+  TRY(const Fd dir, open_parent_dir(to));
+  const DirEntry source{source_dir.get(), last_component(from)},
+      staged{dir.get(), kStagedSuffix + std::string("-file")};
+  const DirEntry destination{dir.get(), last_component(to)}, saved{dir.get(), last_component(saved_as)};
+  // The next restore into this directory tries again.
+  const auto remove_staged = [&] { (void)remove_tree(path_of_open_dir(dir.get()) + staged.name); };
+  remove_staged();
+
+  Result<> placed = source.rename_to(staged);
+  if (!placed) placed = copy_dir_entry(source, staged, /*depth=*/0);
+  if (placed && ::syncfs(dir.get()) != 0) placed = fail(sys_error(errno, "sync", to));
+  const bool is_occupied = destination.stat().has_value();
+  if (placed && is_occupied) placed = destination.rename_to(saved);
+  if (placed) placed = staged.rename_to(destination);
+  if (!placed) remove_staged();
+  TRYV(std::move(placed));
+  (void)::fsync(dir.get());  // Some network file systems cannot sync a directory.
+  return is_occupied;
+}
+
+Result<> LinuxTreeMover::remove_file(const std::string& path) {
+  TRY(const Fd dir, open_parent_dir(path));
+  if (::unlinkat(dir.get(), last_component(path).c_str(), 0) == 0 || errno == ENOENT) return {};
+  return fail(sys_error(errno, "remove", path));
+}
+
+}  // namespace panal
