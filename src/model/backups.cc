@@ -42,6 +42,14 @@ bool BackupItem::was_copied_from(const DataOrigin& current) const {
   return origin.created == current.created && origin.inode == current.inode;
 }
 
+bool RestoreState::is_chosen(const BackupItem& item) const {
+  return std::ranges::count(chosen_ids, item.id) > 0;
+}
+
+bool RestoreState::replaces_data(const BackupItem& item) const {
+  return std::ranges::count(replacing_ids, item.id) > 0;
+}
+
 bool RestoreState::has_ended() const {
   return std::ranges::all_of(items, &RestoreItem::has_ended) &&
          std::ranges::none_of(nodes, &FormerNode::is_in_progress);

@@ -3,7 +3,6 @@
 #pragma once
 #include <array>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -268,8 +267,10 @@ struct RestoreState {
   bool is_rehearsal = false;
   bool is_rollback = false;  // The user has chosen the backup, so it also replaces newer data.
   // The items that the user has chosen over another copy, and over the data that their node has.
-  std::set<std::string> chosen_ids, replacing_ids;
+  std::vector<std::string> chosen_ids, replacing_ids;
 
+  bool is_chosen(const BackupItem& item) const;
+  bool replaces_data(const BackupItem& item) const;
   // A node that has no successor does not count.
   bool has_ended() const;
 };

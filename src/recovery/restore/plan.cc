@@ -280,7 +280,7 @@ void remove_backup_options(Store& backup) {
 std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
   std::set<ItemPlace> answered;
   for (const RestoreItem& entry : restore.items)
-    if (restore.chosen_ids.contains(entry.item.id)) answered.insert(place_of(entry.item));
+    if (restore.is_chosen(entry.item)) answered.insert(place_of(entry.item));
   std::vector<ItemDecision> decisions;
   for (const RestoreItem& entry : restore.items) {
     const BackupItem& item = entry.item;
@@ -294,8 +294,7 @@ std::vector<ItemDecision> conclude_restore(const RestoreState& restore) {
                            .origin = entry.origin});
     else
       decisions.push_back(
-          {.item_id = item.id,
-           .is_declined = answered.contains(place_of(item)) && !restore.chosen_ids.contains(item.id)});
+          {.item_id = item.id, .is_declined = answered.contains(place_of(item)) && !restore.is_chosen(item)});
   }
   return decisions;
 }

@@ -34,9 +34,7 @@ static std::vector<std::vector<RestoreItem*>> find_contests(RestoreState& restor
       skipped.emplace(place_of(entry.item), &entry);
   std::vector<std::vector<RestoreItem*>> contests;
   for (RestoreItem& entry : restore.items) {
-    if (entry.has_ended() || entry.step == RestoreStep::kRunning ||
-        restore.chosen_ids.contains(entry.item.id))
-      continue;
+    if (entry.has_ended() || entry.step == RestoreStep::kRunning || restore.is_chosen(entry.item)) continue;
     std::vector<RestoreItem*> copies = {&entry};
     for (auto [next, end] = skipped.equal_range(place_of(entry.item)); next != end; ++next)
       if (is_rival(entry.item, next->second->item)) copies.push_back(next->second);
@@ -66,7 +64,7 @@ bool choose_copy(RestoreState& restore, const std::string& id) {
     for (RestoreItem* entry : entries)
       entry->message = entry == entries.front() ? "" : "another copy was chosen";
     entries.front()->step = RestoreStep::kPending;
-    restore.chosen_ids.insert(id);
+    restore.chosen_ids.push_back(id);
     return true;
   }
   // The node has other data in its place.
@@ -75,7 +73,7 @@ bool choose_copy(RestoreState& restore, const std::string& id) {
   if (failed == restore.items.end() || failed->step != RestoreStep::kFailed) return false;
   failed->step = RestoreStep::kPending;
   failed->message.clear();
-  restore.replacing_ids.insert(id);
+  restore.replacing_ids.push_back(id);
   return true;
 }
 

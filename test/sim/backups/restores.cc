@@ -141,7 +141,7 @@ class WholeRestore {
           std::exchange(entry.step, RestoreStep::kRunning) != RestoreStep::kRunning)
         continue;
       world_.require(
-          restore_.chosen_ids.contains(entry.item.id) || find_rivals(entry.item).empty(),
+          restore_.is_chosen(entry.item) || find_rivals(entry.item).empty(),
           fmt::format("{} is restored without a question, although it may be a stand-in", entry.item.id));
       Machine& machine = *site_.machine_of(entry.node_id);
       const Data& data = site_.ensure_data(machine, entry.item.name);
@@ -168,7 +168,7 @@ class WholeRestore {
     for (const RestoreItem& entry : restore_.items) {
       std::vector<BackupItem> copies =
           entry.step == RestoreStep::kWaiting ? find_rivals(entry.item) : std::vector<BackupItem>();
-      if (copies.empty() || restore_.chosen_ids.contains(entry.item.id)) continue;
+      if (copies.empty() || restore_.is_chosen(entry.item)) continue;
       const uint64_t lineage = target_.content_of(entry.item).lineage;
       copies.push_back(entry.item);
       const BackupItem chosen = world_.random.pick(copies);
