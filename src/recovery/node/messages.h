@@ -3,6 +3,7 @@
 #pragma once
 #include "base/text.h"
 #include "model/backups_json.h"
+#include "recovery/node/inventory_messages.h"
 #include "recovery/storage/repository.h"
 #include "swarm/spec/backup_label.h"
 
