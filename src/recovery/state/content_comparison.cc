@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <span>
+#include <unordered_set>
 
 #include "base/text.h"
 
 namespace panal {
 
 static constexpr int64_t kSignificantFileBytes = 4 << 10, kLostShareDivisor = 20, kCompactionFactor = 10;
+static constexpr double kTraceShare = 1.0 / 16;
 // FAT rounds times to two seconds.
 static constexpr int64_t kTimeToleranceSeconds = 2;
 static constexpr size_t kWantedFilterSize = 1 << 22;
@@ -50,8 +52,8 @@ bool ContentComparison::begin_sample(int64_t size_bytes) {
   current_ = next;
   window_ = 0;
   copied_[next].first_fragment = static_cast<uint32_t>(fragments_.size());
-  // The archive has a header and padding for each file, which also limits their number.
-  return (sampled_bytes_ += 1024) < kSampledBytes;
+  // This limits the number of files, and with it the memory.
+  return (sampled_bytes_ += kSignificantFileBytes) < kSampledBytes;
 }
 
 bool ContentComparison::sample(std::string_view data) {
@@ -77,7 +79,9 @@ bool ContentComparison::sample(std::string_view data) {
 void ContentComparison::prepare_search() {
   is_wanted_.resize(kWantedFilterSize);
   for (const uint64_t fragment : fragments_) is_wanted_[fragment % kWantedFilterSize] = 1;
-  for (const uint64_t fragment : fragments_) found_[fragment] = false;
+  wanted_ = fragments_;
+  std::ranges::sort(wanted_);
+  is_found_.resize(wanted_.size());
 }
 
 bool ContentComparison::visit(const TreeEntry& entry) {
@@ -110,43 +114,52 @@ bool ContentComparison::read(std::string_view data) {
   const uint8_t* is_wanted = is_wanted_.data();
   for_each_fragment(data, window_, [&](uint64_t fragment) {
     if (is_wanted[fragment % kWantedFilterSize] == 0) return;
-    if (const auto wanted = found_.find(fragment); wanted != found_.end()) wanted->second = true;
+    const auto wanted = std::ranges::lower_bound(wanted_, fragment);
+    if (wanted != wanted_.end() && *wanted == fragment)
+      is_found_[static_cast<size_t>(wanted - wanted_.begin())] = true;
   });
   return (searched_bytes_ += std::ssize(data)) < kSearchedBytes;
 }
 
 // ---- The verdict
 
-bool ContentComparison::is_lost(const CopiedEntry& file) const {
-  if (file.size_bytes == 0 || file.fate == Fate::kUnchanged || file.fate == Fate::kPresent) return false;
-  const auto fragments = std::span(fragments_).subspan(file.first_fragment, file.fragment_count);
-  const auto is_found = [this](uint64_t fragment) {
-    return found_.contains(fragment) && found_.at(fragment);
+double ContentComparison::share_found(const CopiedEntry& file) const {
+  if (file.fate == Fate::kUnchanged || file.fate == Fate::kPresent) return 1;
+  if (file.fragment_count == 0 || wanted_.empty()) return 0;
+  const auto is_found = [this](uint64_t fragment) -> bool {
+    return is_found_[static_cast<size_t>(std::ranges::lower_bound(wanted_, fragment) - wanted_.begin())];
   };
-  return fragments.empty() || 2 * std::ranges::count_if(fragments, is_found) < std::ssize(fragments);
+  const auto fragments = std::span(fragments_).subspan(file.first_fragment, file.fragment_count);
+  return static_cast<double>(std::ranges::count_if(fragments, is_found)) / file.fragment_count;
 }
 
 bool ContentComparison::is_data_gone() const {
   struct Amount {
-    int64_t count = 0, bytes = 0;
+    int64_t count = 0, bytes = 0, largest_bytes = 0;
+    void add(const Amount& other) {
+      *this = {count + other.count, bytes + other.bytes, std::max(largest_bytes, other.largest_bytes)};
+    }
   };
   Amount all, lost;
   std::unordered_map<uint64_t, Amount> missing;  // by directory
-  int64_t largest_lost_bytes = 0;
+  std::unordered_set<uint64_t> with_traces;  // the directories in which some of their content has survived
   for (const CopiedEntry& file : copied_) {
     if (file.size_bytes == 0) continue;
-    all = {all.count + 1, all.bytes + file.size_bytes};
-    if (!is_lost(file)) continue;
-    Amount& amount = has_kept_time_ && file.fate == Fate::kMissing ? missing[file.directory] : lost;
-    amount = {amount.count + 1, amount.bytes + file.size_bytes};
-    largest_lost_bytes = std::max(largest_lost_bytes, file.size_bytes);
+    const Amount amount{1, file.size_bytes, file.size_bytes};
+    const double share = share_found(file);
+    all.add(amount);
+    if (share < 0.5) (file.fate == Fate::kMissing ? missing[file.directory] : lost).add(amount);
+    if (file.fate == Fate::kMissing && file.size_bytes >= kSignificantFileBytes && share >= kTraceShare)
+      with_traces.insert(file.directory);
   }
-  for (const auto& [directory, amount] : missing)
-    if (!new_bytes_.contains(directory) || new_bytes_.at(directory) * kCompactionFactor < amount.bytes)
-      lost = {lost.count + amount.count, lost.bytes + amount.bytes};
+  for (const auto& [directory, amount] : missing) {
+    const bool is_replaced =
+        new_bytes_.contains(directory) && new_bytes_.at(directory) * kCompactionFactor >= amount.bytes;
+    if (!is_replaced || !(has_kept_time_ || with_traces.contains(directory))) lost.add(amount);
+  }
 
   if (has_older_entry_) return true;
-  if (!has_kept_time_ && largest_lost_bytes >= kSignificantFileBytes) return true;
+  if (!has_kept_time_ && lost.largest_bytes >= kSignificantFileBytes) return true;
   // A lost lock file is no loss, even beside a single other file.
   constexpr int64_t kToleratedFileCount = 10;
   return lost.bytes * kLostShareDivisor > all.bytes ||

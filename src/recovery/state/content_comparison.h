@@ -1,15 +1,15 @@
 // Decides whether the present files of an item still have the data of a copy. It does no I/O.
 //
-// A copied file is lost if less than half of its content is in any present file. The data is gone if:
+// A copied file is lost if less than half of its content is in the present files, unless it was compacted:
+// its name is gone, and new files in its directory take its place. The data is gone in these cases:
 //
-// | Present files                        | The data is gone if |
-// |--------------------------------------|-------------------------------------------------------------------|
-// | One is older than in the copy        | Always: they are an earlier state. | | None has kept its
-// modification time  | Any lost file has 4 KiB, or the lost files are 5% of all.         | | Some have kept
-// their times           | The lost files that no new ones have replaced are 5% of all.      |
+// | Present files                       | The data is gone if                                    |
+// |-------------------------------------|--------------------------------------------------------|
+// | One is older than in the copy       | Always, because they are an earlier state              |
+// | None has kept its modification time | A lost file has 4 KiB, or the lost files are 5% of all |
+// | Some have kept their times          | The lost files are 5% of all                           |
 //
-// The second row is strict because a database that initializes itself again writes mostly the same files. The
-// third row lets a moved store compact its files and recycle its log.
+// The second row is strict because a database that initializes itself again writes mostly the same files.
 #pragma once
 #include <array>
 #include <optional>
@@ -40,7 +40,7 @@ class ContentComparison : public TreeVisitor {
   bool is_data_gone() const;
 
  private:
-  static constexpr size_t kFragmentsPerFile = 24;
+  static constexpr size_t kFragmentsPerFile = 64;
   enum class Fate : uint8_t { kMissing, kUnchanged, kSearched, kPresent };
   struct CopiedEntry {
     uint64_t directory = 0;  // the hash of its parent's path
@@ -52,13 +52,14 @@ class ContentComparison : public TreeVisitor {
   };
 
   void prepare_search();
-  bool is_lost(const CopiedEntry& file) const;
+  double share_found(const CopiedEntry& file) const;
 
   std::vector<CopiedEntry> copied_;
   std::unordered_map<uint64_t, uint32_t> indices_;  // by the hash of the path
   // Of each sampled file, the lowest hashes of its 16-byte fragments, in order.
   std::vector<uint64_t> fragments_;
-  std::unordered_map<uint64_t, bool> found_;         // by fragment
+  std::vector<uint64_t> wanted_;                     // all of those, sorted
+  std::vector<bool> is_found_;                       // by the index in `wanted_`
   std::vector<uint8_t> is_wanted_;                   // by the low bits of a fragment; it saves most lookups
   std::unordered_map<uint64_t, int64_t> new_bytes_;  // of the files with new names, by directory
   std::optional<size_t> current_;                    // the copied file whose content is passing

@@ -76,6 +76,8 @@ TEST_CASE("content comparison: a database that has initialized itself is a loss,
 TEST_CASE("content comparison: a store may compact its files") {
   const DatedFiles copy = {{"/1.log", {rows(0, 300)}}, {"/2.log", {rows(300, 300)}}, {"/LOCK", {""}}};
   CHECK(!is_gone(copy, {{"/3.table", {rows(0, 600, ","), 11}}, {"/LOCK", {"", 11}}}));
+  CHECK(!is_gone(copy, {{"/3.table", {rows(450, 150, ","), 11}}, {"/LOCK", {"", 11}}}));
+  CHECK(is_gone(copy, {{"/3.table", {rows(5000, 100), 11}}, {"/LOCK", {"", 11}}}));
   CHECK(!is_gone(copy, {{"/3.compressed", {rows(5000, 100), 11}}, {"/LOCK", {""}}}));
   CHECK(is_gone(copy, {{"/1.log", {rows(5000, 100), 11}}, {"/LOCK", {"", 11}}}));
 }

@@ -8,6 +8,8 @@ import subprocess
 
 from recovery.test_vanished import VanishedCase
 
+SETTINGS = ("--keep", "all", "--bind-mounts", "all")
+
 
 def write_rows(path, first, count):
     with contextlib.closing(sqlite3.connect(path)) as database, database:
@@ -46,7 +48,7 @@ class MovedDataTest(MovedDataCase):
             write_rows(directory + "/db", 0, 50)
         self.storage.write("spool/scan.pdf", "invoice")
         self.mount(moved, initialized, spool)
-        self.set_target(self.storage.directory(), "--keep", "all")
+        self.set_target(self.storage.directory(), *SETTINGS)
         first = self.status()["State"]["Last"]["ID"]
 
         move_to_new_disk(moved, "-r")
@@ -90,13 +92,13 @@ class MovedServerTest(MovedDataCase):
             self.panal("create", "--name", name, "--network", "none", "-v", directories[name] + ":/var/lib/postgresql/data",
                        "-e", "POSTGRES_HOST_AUTH_METHOD=trust", "-e", "POSTGRES_INITDB_ARGS=--wal-segsize=1 --no-sync", "postgres:15", "-c", "fsync=off").check()
         for name in self.stores:
-            self.panal("create", "--name", name, "--network", "none", "-v", directories[name] + ":/data", "redis:7", "redis-server", "--appendonly", "yes").check()
+            self.panal("create", "--name", name, "--network", "none", "-v", directories[name] + ":/data", "redis:7-alpine", "redis-server", "--appendonly", "yes").check()
         self.start()
         for name in self.postgres:
             self.psql(name, "insert into notes values ('one'), ('two'); checkpoint").check()
         for name in self.stores:
             self.redis(name, "eval", "for i = 1, 500 do redis.call('set', i % 250, redis.sha1hex(i)) end", "0").check()
-        self.set_target(self.storage.directory(), "--keep", "all")
+        self.set_target(self.storage.directory(), *SETTINGS)
 
         self.panal("stop", *directories).check()
         for name, directory in directories.items():
@@ -126,7 +128,7 @@ class PlausibleCopiesTest(MovedDataCase):
             self.storage.write(path, text)
         self.mount(db, photos, notes)
         target = self.storage.directory()
-        key = self.set_target(target, "--keep", "all")
+        key = self.set_target(target, *SETTINGS)
         real, album = self.items()[db]["ID"], self.items()[photos]["ID"]
         replace_with_empty(db)
         write_rows(db + "/db", 0, 1)

@@ -244,6 +244,10 @@ void restore_older_copy(const Target& target, Site& site, Machine& machine, cons
   site.decisions.push_back(download_copy(target, site, machine, item));
   // What a volume sets aside is a new item, whose first upload may fail.
   if (!site.decisions.back().saved_as.empty()) site.promised.erase(newer.lineage);
+  // The restored data has a future of its own. If it is the last copy, nothing else has to stay.
+  if (const Content copy = target.content_of(item);
+      site.promised.contains(copy.lineage) && site.promised.at(copy.lineage) == copy.writes)
+    site.promised.erase(copy.lineage);
   machine.data.at(item.name).content.lineage = site.world->next_number++;
   site.apply(record_restored_volume(site.store, item, machine.node_id, site.world->now));
 }
