@@ -96,8 +96,8 @@ Result<Json> BackupApi::post_if_supported(const std::string& path, const BackupS
   return response;
 }
 
-Result<BackupFileList> BackupApi::files(const BackupSelection& selection) const {
-  return decode_record<BackupFileList>(post_if_supported("/panal/backups/files", selection));
+Result<BackedUpFiles> BackupApi::files(const BackupSelection& selection) const {
+  return decode_record<BackedUpFiles>(post_if_supported("/panal/backups/files", selection));
 }
 
 Result<VolumeRestoreResult> BackupApi::restore_file(const BackupSelection& selection) const {

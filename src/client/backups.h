@@ -38,7 +38,7 @@ class BackupApi {
   Result<> dump(const BackupSelection& selection, const BodySink& sink) const;
 
   // A daemon before 0.20.0 fails these with kUnsupported.
-  Result<BackupFileList> files(const BackupSelection& selection) const;
+  Result<BackedUpFiles> files(const BackupSelection& selection) const;
   Result<VolumeRestoreResult> restore_file(const BackupSelection& selection) const;
   Result<project_restore::Status> project_status(const std::string& project) const;
   // These two return at once. Call project_status() first.

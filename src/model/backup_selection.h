@@ -31,7 +31,7 @@ struct ItemsRestoreResult {
   std::vector<std::string> notes;
 };
 
-struct BackupFile {
+struct BackedUpFile {
   std::string backup_id, item_id, name, node;
   std::string path;  // in the item
   bool is_directory = false;
@@ -39,13 +39,13 @@ struct BackupFile {
   WallTime modified;
 };
 
-struct BackupFileList {
-  std::vector<BackupFile> files;
+struct BackedUpFiles {
+  std::vector<BackedUpFile> files;
   std::vector<std::string> errors;  // of the items that were not searched
 };
 
 template <class A>
-void fields(A& a, BackupFile& f) {
+void fields(A& a, BackedUpFile& f) {
   a("BackupID", f.backup_id);
   a("ItemID", f.item_id);
   a("Name", f.name);
@@ -56,7 +56,7 @@ void fields(A& a, BackupFile& f) {
   optional_time_field(a, "ModifiedAt", f.modified);
 }
 template <class A>
-void fields(A& a, BackupFileList& l) {
+void fields(A& a, BackedUpFiles& l) {
   a("Files", l.files);
   a("Errors", l.errors);
 }

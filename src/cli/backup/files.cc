@@ -13,14 +13,14 @@ Result<int> list_backup_files(Session& session) {
   selection.name = args.get("volume");
   selection.node = args.get("node");
   if (!args.positional.empty()) selection.path = to_utf8(args.positional[0]);
-  TRY(const BackupFileList list, client::BackupApi(session.client).files(selection));
+  TRY(const BackedUpFiles list, client::BackupApi(session.client).files(selection));
 
   const auto printable = [is_json = args.get("format") == "json"](const std::string& text) {
     return is_json ? text : escape_control_characters(text);
   };
   std::vector<JsonObject> rows;
   rows.reserve(list.files.size());
-  for (const BackupFile& file : list.files)
+  for (const BackedUpFile& file : list.files)
     rows.push_back(
         {{"Backup", printable(file.backup_id)},
          {"ID", printable(file.item_id)},

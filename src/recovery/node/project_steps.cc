@@ -246,7 +246,7 @@ Task<Result<NodeReply>> take_item_step(const BackupEngine& engine, const NodeReq
     co_await replacement.remove_staged();
   } else if (step != kCheckPreviousData) {
     co_return fail(Code::kUnsupported, "unknown operation of a backup");
-  } else if (!request.saved_as.empty() && !co_await replacement.has_previous_data()) {
+  } else if (!request.saved_as.empty() && !(co_await replacement.has_previous_data()).value_or(false)) {
     co_return fail(Code::kNotFound, "its previous data, " + request.saved_as + ", was removed");
   }
   co_return reply;

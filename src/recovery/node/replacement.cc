@@ -101,7 +101,7 @@ Task<Result<DataReplacement>> DataReplacement::open(const BackupEngine& engine, 
   if (request.stamp.empty()) {
     const std::string minute = minute_stamp(engine.restic.loop.wall_now());
     replacement.stamp_ = minute;
-    for (int number = 2; co_await replacement.has_previous_data(); ++number)
+    for (int number = 2; (co_await replacement.has_previous_data()).value_or(false); ++number)
       replacement.stamp_ = fmt::format("{}-{}", minute, number);
     co_await replacement.remove_staged();
   }
@@ -114,11 +114,13 @@ std::string DataReplacement::name_for(std::string suffix) const {
   return (is_volume() ? item_.name : prefix_) + suffix + stamp_;
 }
 
-Task<bool> DataReplacement::has_previous_data() const {
-  const std::string name = name_for(kReplacedSuffix);
-  if (is_volume()) co_return engine_.volumes.find(name).has_value();
-  const auto find = [name](HostFiles& files) -> Result<bool> { return is_present(files, name); };
-  co_return (co_await on_disk(find)).value_or(false);
+Task<Result<bool>> DataReplacement::has_path(std::string path) const {
+  return on_disk([path](HostFiles& files) -> Result<bool> { return is_present(files, path); });
+}
+
+Task<Result<bool>> DataReplacement::has_previous_data() const {
+  if (is_volume()) co_return engine_.volumes.find(name_for(kReplacedSuffix)).has_value();
+  co_return co_await has_path(name_for(kReplacedSuffix));
 }
 
 // Returns the host paths of other items, and of mounts that the backups may leave out.
@@ -207,8 +209,7 @@ Task<void> DataReplacement::remove_staged() const {
 
 Task<Result<>> DataReplacement::stage(Repository& repository, NodeReply& reply) const {
   const std::string staged = staged_path(), partial = partial_path();
-  const auto find = [staged](HostFiles& files) -> Result<bool> { return is_present(files, staged); };
-  CO_TRY(const bool is_staged, co_await on_disk(find));
+  CO_TRY(const bool is_staged, co_await has_path(staged_path()));
   if (is_staged) co_return Result<>{};
   if (item_.is_file) co_return co_await repository.extract_file(item_.copy.snapshot, staged);
 
@@ -260,6 +261,7 @@ static Result<> exchange_entries(HostFiles& files, TreeMover& mover, const std::
 
 Task<Result<>> DataReplacement::move_in(std::string incoming, std::string suffix,
                                         std::vector<std::string> kept, NodeReply& reply) const {
+  CO_TRYV(check_is_not_in_use(engine_, item_));
   std::string outgoing = suffix.empty() ? "" : name_for(suffix);
   reply.saved_as = outgoing;
   if (is_volume()) {
@@ -268,7 +270,6 @@ Task<Result<>> DataReplacement::move_in(std::string incoming, std::string suffix
     CO_TRY(const Volume* saved, engine_.volumes.find(reply.saved_as));
     reply.saved_origin.created = saved->created;
   }
-  CO_TRYV(check_is_not_in_use(engine_, item_));
   const auto move = [&mover = engine_.mover, path = path_, incoming, outgoing, kept, is_file = item_.is_file,
                      is_whole = is_volume() || item_.is_file](HostFiles& files) -> Result<bool> {
     TRYV(is_whole ? exchange_by_name(files, path, incoming, outgoing, is_file)
@@ -285,20 +286,20 @@ Task<Result<>> DataReplacement::move_in(std::string incoming, std::string suffix
 }
 
 Task<Result<>> DataReplacement::exchange(std::vector<std::string> kept, NodeReply& reply) const {
-  const auto find = [staged = staged_path()](HostFiles& files) -> Result<bool> {
-    return is_present(files, staged);
-  };
-  CO_TRY(const bool is_staged, co_await on_disk(find));
+  CO_TRY(const bool is_staged, co_await has_path(staged_path()));
   // A file that has replaced nothing leaves no sign of an earlier attempt.
-  if (!is_staged && !item_.is_file && !co_await has_previous_data())
+  if (!is_staged && !item_.is_file && !(co_await has_previous_data()).value_or(false))
     co_return fail(Code::kNotFound, staged_path() + " was removed");
   co_return co_await move_in(staged_path(), kReplacedSuffix, std::move(kept), reply);
 }
 
 Task<Result<>> DataReplacement::revert(std::vector<std::string> kept, NodeReply& reply) const {
   const std::string previous = name_for(kReplacedSuffix);
-  if (!co_await has_previous_data()) {
-    if (is_volume() || item_.is_file) co_return Result<>{};
+  CO_TRY(const bool has_previous, co_await has_previous_data());
+  if (!has_previous) {
+    if (is_volume()) co_return Result<>{};
+    CO_TRY(const bool has_begun, co_await has_path(previous + kIncompleteSuffix));
+    if (!has_begun) co_return Result<>{};
     co_return co_await move_in(previous + kIncompleteSuffix, /*suffix=*/"", std::move(kept), reply);
   }
   if (!is_volume()) co_return co_await move_in(previous, kRevertedSuffix, std::move(kept), reply);

@@ -29,7 +29,7 @@ class DataReplacement {
   Task<Result<>> exchange(std::vector<std::string> kept, NodeReply& reply) const;
   // Returns the previous data to its place, however far exchange() has come, and keeps what it finds there.
   Task<Result<>> revert(std::vector<std::string> kept, NodeReply& reply) const;
-  Task<bool> has_previous_data() const;
+  Task<Result<bool>> has_previous_data() const;
   Task<void> remove_staged() const;
   // Clears `saved_as` if that has nothing.
   Task<void> remove_previous_if_empty(NodeReply& reply) const;
@@ -48,6 +48,7 @@ class DataReplacement {
     return engine_.restic.shares.access_all({UserPath::tree(path_)}, std::move(work));
   }
   Task<Result<>> locate();
+  Task<Result<bool>> has_path(std::string path) const;
   Task<void> remove_partial() const;
   Task<Result<>> move_in(std::string incoming, std::string suffix, std::vector<std::string> kept,
                          NodeReply& reply) const;

@@ -289,7 +289,7 @@ class Planner {
       const std::string prefix = resolve(outer.item) + "/";
       for (const BackupItem& inner : manifest_.items)
         if (prefix != "/" && inner.node_id == outer.item.node_id && resolve(inner).starts_with(prefix) &&
-            covered_names_.contains(inner.name))
+            (!inner.has_vanished() || covered_names_.contains(inner.name)))
           outer.kept_paths.push_back(resolve(inner).substr(prefix.size()));
     }
   }

@@ -69,14 +69,14 @@ std::vector<SnapshotFile> match_mounted_files(const std::map<std::string, Search
 
 }  // namespace
 
-Task<Result<BackupFileList>> search_backups(const BackupContext& context, BackupSelection selection,
-                                            Cancel cancel) {
+Task<Result<BackedUpFiles>> search_backups(const BackupContext& context, BackupSelection selection,
+                                           Cancel cancel) {
   if (selection.path.size() > kMaxPatternBytes)
     co_return fail(Code::kInvalid, "the pattern exceeds 1024 bytes");
   CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, std::move(cancel)));
   CO_TRY(const SearchedCopies repositories, co_await list_copies(archive, selection));
-  BackupFileList list;
-  std::map<std::tuple<std::string, std::string, std::string>, std::pair<size_t, BackupFile>> newest;
+  BackedUpFiles list;
+  std::map<std::tuple<std::string, std::string, std::string>, std::pair<size_t, BackedUpFile>> newest;
   for (const auto& [name, copies] : repositories) {
     Repository repository = archive.repository(name);
     const auto keys = std::views::keys(copies);

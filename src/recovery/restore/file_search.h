@@ -6,7 +6,7 @@ namespace panal {
 
 // A pattern without a selected backup searches the newest 100, and lists each path with the newest that has
 // it.
-Task<Result<BackupFileList>> search_backups(const BackupContext& context, BackupSelection selection,
-                                            Cancel cancel);
+Task<Result<BackedUpFiles>> search_backups(const BackupContext& context, BackupSelection selection,
+                                           Cancel cancel);
 
 }  // namespace panal

@@ -1,0 +1,226 @@
+"""A project returns to the data and the release of a backup, and from there to where it was."""
+
+import glob
+import json
+import os
+import re
+import subprocess
+
+from panal_cli import PANAL
+from projects.fixture import Copy, compose_file, containers, runs, service
+from recovery.base import RecoveryCase
+
+# Each start logs the release and the data that it finds, and migrates that. A stop waits while the file `gate` exists.
+APP = ("echo $$V on $$(cat /db/schema) >> /log/starts; echo $$V > /db/schema; trap 'while [ -e /log/gate ]; do sleep 0.1; done; exit' TERM; "
+       "while :; do sleep 0.1; done")
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read().strip()
+
+
+class ProjectRestoreCase(RecoveryCase):
+    managers, workers = 1, 0
+
+    def setUp(self):
+        super().setUp()
+        self.host = self.cluster.host(1)
+        self.log = self.storage.directory("log").directory
+        self.storage.write("log/starts", "")
+        self.panal("create", "--name", "reader", "-v", self.log + ":/log", "alpine").check()
+
+    def app(self, version, *volumes, **fields):
+        return service(APP, stop_signal="TERM", stop_grace_period="2m", environment={"V": version}, volumes=[self.log + ":/log", *volumes], **fields)
+
+    def wait_starts(self, *expected):
+        self.wait(lambda: len(read(self.log + "/starts").splitlines()) >= len(expected), "the application starts")
+        self.assertEqual(tuple(read(self.log + "/starts").splitlines()), expected)
+
+    def restore(self, *flags):
+        return self.panal("backup", "restore", "--project", "shop", *flags)
+
+    def progress(self):
+        return self.host.api("GET", "/panal/backups/projects/shop").expect().json
+
+    def begin_and_wait_in_stop(self):
+        self.storage.write("log/gate", "")
+        client = subprocess.Popen([PANAL, "backup", "restore", "--project", "shop", "--yes"], env=self.host.environment(), stdout=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL)
+        self.wait(lambda: self.progress()["Step"] == "stop", "the project stops")
+        client.kill()
+        client.wait()
+
+
+class ComposeTest(ProjectRestoreCase):
+    def up(self, version, *volumes):
+        self.storage.write("shop/compose.yaml", compose_file({"volumes": {"db": {}}}, app=self.app(version, *volumes, restart="always")))
+        self.panal("compose", "-f", self.shop + "/compose.yaml", "up", "-d").check()
+
+    def upgrade_badly(self):
+        self.shop = self.storage.directory("shop").directory
+        for name in ("uploads", "media"):
+            self.storage.directory("shop/" + name)
+            self.storage.write(f"shop/{name}/file", "old")
+        os.chown(self.shop + "/uploads", 33, 33)
+        self.panal("create", "--name", "player", "-l", "panal.backup=skip", "-v", self.shop + "/media:/media", "alpine").check()
+        mounts = ("db:/db", ".:/app", "./uploads:/uploads")
+        self.up("v1", *mounts)
+        self.wait_starts("v1 on")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        self.up("v2", *mounts)
+        self.wait_starts("v1 on", "v2 on v1")
+        for name in ("uploads", "media"):
+            self.storage.write(f"shop/{name}/file", "new")
+
+    def files(self):
+        version = json.loads(read(self.shop + "/compose.yaml"))["services"]["app"]["environment"]["V"]
+        return version, read(self.shop + "/uploads/file"), read(self.shop + "/media/file")
+
+    def test_a_bad_upgrade_and_the_undo(self):
+        self.upgrade_badly()
+        before, inode = runs(self.host), os.stat(self.shop).st_ino
+        asked = self.restore()
+        self.assertFails(asked, "add --yes", "/log keeps its present data, because others use it")
+        for text in ("shop_db on", self.shop + "/uploads on", "container shop-app-1"):
+            self.assertIn(text, asked.out)
+        self.assertFails(self.restore("--undo", "--yes"), "no restore to undo")
+        self.assertFails(self.restore("--at", "yesterday", "--yes"), "backup")
+        self.assertFails(self.restore("--include", "other", "--yes"), "has no item other")
+        self.assertFails(self.panal("backup", "restore", "--project", "blog", "--yes"), "no container or service of project blog")
+        self.assertEqual(runs(self.host), before)
+
+        done = self.restore("--at", "today", "--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.assertEqual((self.files(), os.stat(self.shop).st_ino, os.stat(self.shop + "/uploads").st_uid), (("v1", "old", "new"), inode, 33))
+        self.assertEqual(self.shell(re.search(r"kept as (shop_db-before-restore-[\d-]+)", done.out)[1], "cat schema"), "v2")
+        self.assertEqual((glob.glob(self.storage.root + "/**/*.panal-restore*", recursive=True), self.status()["Paused"]), ([], False))
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
+        self.restore("--undo", "--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2")
+        self.assertEqual(self.files(), ("v2", "new", "new"))
+        self.assertEqual(read(glob.glob(self.shop + "/uploads.after-restore-*/file")[0]), "old")
+        self.assertNotIn("before-restore", self.panal("volume", "ls").out)
+
+    def test_it_survives_the_client_and_the_daemon(self):
+        self.upgrade_badly()
+        self.begin_and_wait_in_stop()
+        self.assertFails(self.panal("backup", "resume"), "the restore of project shop")
+        self.host.kill9()
+        os.remove(self.log + "/gate")
+        self.host.start()
+        self.wait(lambda: self.progress()["Step"] == "ended", "the restore ends")
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.assertEqual((self.files(), self.progress()["Failure"]), (("v1", "old", "new"), ""))
+
+    def test_a_failure_half_way_returns_to_the_previous_state(self):
+        self.upgrade_badly()
+        self.begin_and_wait_in_stop()
+        self.panal("run", "-d", "--name", "intruder", "-v", self.shop + "/uploads:/v:ro", "--stop-timeout", "0", "alpine", "sleep", "999").check()
+        os.remove(self.log + "/gate")
+        self.wait(lambda: self.progress()["Step"] == "ended", "the restore ends")
+        self.wait_starts("v1 on", "v2 on v1", "v2 on v2")
+        self.assertIn("container intruder is using", self.progress()["Failure"])
+        self.assertEqual((self.files(), self.status()["Paused"]), (("v2", "new", "new"), False))
+
+    def test_a_dead_data_disk(self):
+        self.shop = self.storage.directory("shop").directory
+        disk = self.storage.directory("disk").directory
+
+        def on_host(script):
+            return self.host.run_in("nsenter", "-m", "-t", str(self.host.engine_pid), "sh", "-ec", script).check().out.strip()
+
+        def replace_disk(size):
+            self.panal("stop", "shop-app-1").check()
+            on_host(f"umount {disk}; mount -t tmpfs -o size={size} none {disk}")
+            self.panal("start", "shop-app-1").check()
+        on_host(f"mount -t tmpfs none {disk}; seq 100000 > {disk}/orders")
+        self.up("v1", disk + ":/db")
+        self.wait_starts("v1 on")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        replace_disk("100k")
+        before = runs(self.host)
+        self.assertFails(self.restore("--yes"), "beside the present data")
+        self.assertEqual(runs(self.host), before)
+
+        replace_disk("10m")
+        self.wait_starts("v1 on", "v1 on", "v1 on")
+        self.back_up()
+        asked = self.restore("--yes")
+        self.assertFails(asked, "Choose its data", "--at")
+        self.restore("--include", re.search(r"--include (\w+) takes its last copy", asked.err)[1], "--yes").check()
+        self.wait_starts("v1 on", "v1 on", "v1 on", "v1 on v1")
+        self.assertEqual(on_host(f"tail -1 {disk}/orders; ls {disk}/.before-restore-*"), "100000\nschema")
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
+
+class SwarmTest(ProjectRestoreCase):
+    managers, workers = 1, 1
+
+    def deploy_stack(self, version):
+        self.storage.write(version, version)
+        app = self.app(version, "db:/db", "pooled:/pooled", secrets=[version],
+                       deploy={"placement": {"constraints": ["node.role==worker"]}, "labels": {"panal.follow-tag": "every=24h"}})
+        sections = {"volumes": {"db": {}, "pooled": {"driver": "panal", "driver_opts": {"replicas": "0"}}}, "secrets": {version: {"file": version}}}
+        self.panal("stack", "deploy", "--detach=false", "-c", self.storage.write("stack.yaml", compose_file(sections, app=app)), "shop").check()
+        self.cluster.exec("shop_app", "sh", "-c", f"echo {version} > /pooled/note").check()
+
+    def state(self):
+        self.cluster.wait_tasks("shop_app", 1)
+        labels = self.host.inspect("shop_app", "service")["Spec"]["Labels"]
+        return self.cluster.exec("shop_app", "sh", "-c", "cat /pooled/note /run/secrets/*").check().out.split(), "panal.follow-tag" in labels
+
+    def test_a_stack_on_a_worker(self):
+        self.form_swarm(2)
+        self.panal("create", "--name", "reader", "-v", self.log + ":/log", "alpine", node=2).check()
+        self.deploy_stack("v1")
+        self.set_target(self.storage.directory())
+        self.deploy_stack("v2")
+        self.panal("secret", "rm", "shop_v1").check()
+        self.assertIn("automatic updates pause", self.restore("--yes").check().err)
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.assertEqual(self.state(), (["v1", "v1"], False))
+
+        self.restore("--undo", "--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2")
+        self.assertEqual(self.state(), (["v2", "v2"], True))
+
+        self.panal("stack", "rm", "shop").check()
+        self.restore("--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2", "v1 on v1")
+        self.assertEqual(self.state(), (["v1", "v1"], False))
+
+    def test_a_deployed_project_with_both_kinds_of_service(self):
+        self.form_swarm()
+        laptop = Copy(self.cluster.host(2), "/home/user/shop", self.host)
+
+        def deploy(version):
+            laptop.write("Dockerfile", f"FROM alpine\nRUN echo {version} > /built\n")
+            laptop.write("app.conf", version)
+            app = {**self.app(version, "./db:/db", "./app.conf:/app.conf:ro"), "image": "shop-app", "build": "."}
+            laptop.describe(app=app, web=service(environment={"V": version}, deploy={"replicas": 2}))
+            laptop.commit()
+            laptop.deploy("--yes").check()
+
+        def check(version):
+            self.assertEqual(self.host.exec("shop-app-1", "cat", "/built", "/app.conf").out.split(), [version] * 2)
+            self.cluster.wait_tasks("shop_web", 2)
+            self.assertEqual(self.cluster.exec("shop_web", "sh", "-c", "ping -c1 app > /dev/null && echo $V").line, version)
+            self.assertEqual(json.loads(self.panal("stack", "source", "shop").check().out)["services"]["app"]["environment"]["V"], version)
+            self.wait(lambda: not self.problems(), "there is no problem")
+            self.assertNotIn("project shop", self.panal("doctor").out)
+        deploy("v1")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        deploy("v2")
+        self.restore("--yes").check()
+        check("v1")
+        self.restore("--undo", "--yes").check()
+        check("v2")
+        starts = read(self.log + "/starts").splitlines()
+        self.assertEqual([line for i, line in enumerate(starts) if line not in starts[:i]], ["v1 on", "v2 on v1", "v1 on v1", "v2 on v2"])
+        self.assertEqual((starts.count("v2 on v1"), list(containers(self.host))), (1, ["shop-app-1"]))
+        deploy("v3")
+        check("v3")
