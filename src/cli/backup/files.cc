@@ -7,6 +7,14 @@
 
 namespace panal::cli {
 
+// A name must not pass for another row or column.
+static std::string escape_file_name(const std::string& name) {
+  std::string text;
+  for (const char c : escape_control_characters(name))
+    text += c == '\n' ? "\\n" : c == '\t' ? "\\t" : std::string(1, c);
+  return text;
+}
+
 Result<int> list_backup_files(Session& session) {
   const Args& args = session.args;
   TRY(BackupSelection selection, parse_backup_time(args));
@@ -16,7 +24,7 @@ Result<int> list_backup_files(Session& session) {
   TRY(const BackedUpFiles list, client::BackupApi(session.client).files(selection));
 
   const auto printable = [is_json = args.get("format") == "json"](const std::string& text) {
-    return is_json ? text : escape_control_characters(text);
+    return is_json ? text : escape_file_name(text);
   };
   std::vector<JsonObject> rows;
   rows.reserve(list.files.size());

@@ -23,7 +23,9 @@ FileOutcome plan_file(const WantedFile& wanted, FileRecord record, const std::st
   FileOutcome outcome{choose_version(wanted, record, on_disk, direction, may_delete)};
   if (wanted.is_seed) return outcome;
   const bool is_changed = outcome.on_disk != on_disk, is_new_version = wanted.version != record.version;
-  const bool is_foreign = !on_disk.empty() && on_disk != record.version;
+  // The restore of a project puts the earlier version back before it goes back.
+  const bool is_restored = direction == FileDirection::kBack && !is_changed && on_disk == wanted.version;
+  const bool is_foreign = !on_disk.empty() && on_disk != record.version && !is_restored;
   outcome.saves_copy = is_changed && is_foreign;
   // Another project, or an attempt that was interrupted, may have written the file already.
   outcome.restarts = is_changed || (is_new_version && !record.version.empty() && !wanted.version.empty());

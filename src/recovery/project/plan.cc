@@ -96,9 +96,13 @@ class Planner {
           container.record.state.phase = Phase::kRunning;
     release_.containers[id] = encode_json(saved);
     TRY(mounts_[node.id], list_container_mounts(release_, id));
-    for (const StandaloneContainer& container : saved.containers)
+    const std::string& present = input_.nodes.at(id).survey->inventory.containers;
+    for (const StandaloneContainer& container : saved.containers) {
       for (const StandaloneImage& image : container.images)
         images_.insert({node.id, image.has_reference ? image.reference : image.id});
+      if (container.lacks_setup_files && !present.contains(container.record.id))
+        incomplete_containers_.push_back(clean_path(container.record.name));
+    }
     return {};
   }
 
@@ -149,6 +153,13 @@ class Planner {
     if (input_.backup && input_.backup->stacks.contains(project_) &&
         input_.backup->stacks.at(project_).active_deployment())
       note("the backup was taken during a deployment of {}, so it may have parts of two releases", project_);
+    if (!release_.at_home.home)
+      for (const std::string& name : incomplete_containers_)
+        note(
+            "container {} will not start, because no backup has its inline configs: run \"compose up\" with "
+            "the "
+            "Compose file of that release afterwards",
+            name);
     note("the next deployment or \"compose up\" applies the Compose file as it is then");
   }
 
@@ -303,6 +314,7 @@ class Planner {
   std::map<std::string, std::map<std::string, bool>> mounts_;
   std::set<std::pair<std::string, std::string>> images_;
   std::set<std::string> used_names_, covered_names_;
+  std::vector<std::string> incomplete_containers_;
 };
 
 }  // namespace

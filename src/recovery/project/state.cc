@@ -8,8 +8,8 @@ Result<State> read_state(const ObjectEdit& objects, const std::string& project) 
   const StoredObject* object = objects.find(kObjectPrefix + project);
   if (!object) return State{};
   TRY(const auto settings, objects.get<BackupSettings>());
-  TRY(State state, decode_stored_object<State>(*object));
-  return state.writer == settings.writer ? state : State{};
+  const auto state = decode_stored_object<State>(*object);
+  return state && state->writer == settings.writer ? *state : State{};
 }
 
 std::optional<State> find_active(const ObjectEdit& objects) {

@@ -47,7 +47,7 @@ struct State {
   const ProjectRelease& goal() const { return position.is_undo ? previous : restored; }
 };
 
-// A missing or void one has ended, and has no stamp.
+// A missing, void or unreadable one has ended, and has no stamp.
 Result<State> read_state(const ObjectEdit& objects, const std::string& project);
 // At most one is active.
 std::optional<State> find_active(const ObjectEdit& objects);

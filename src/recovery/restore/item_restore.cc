@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/terminal_text.h"
 #include "recovery/restore/node_calls.h"
 #include "recovery/restore/overlaps.h"
 #include "swarm/volumes/mounts.h"
@@ -25,7 +26,7 @@ static std::string describe_damage(const std::string& name, std::vector<std::str
   constexpr size_t kMaxNamedFiles = 20;
   const size_t count = files.size();
   files.resize(std::min(count, kMaxNamedFiles));
-  for (std::string& file : files) file = limit_node_text(file);
+  for (std::string& file : files) file = escape_control_characters(limit_node_text(file));
   return fmt::format("{} now lacks {} that {} damaged in this backup: {}{}", name,
                      count == 1 ? "a file" : fmt::format("{} files", count), count == 1 ? "is" : "are",
                      join(files, ", "), count > files.size() ? " and more" : "");

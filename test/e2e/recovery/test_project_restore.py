@@ -112,7 +112,9 @@ class ComposeTest(ProjectRestoreCase):
         os.remove(self.log + "/gate")
         self.host.start()
         self.wait(lambda: self.progress()["Step"] == "ended", "the restore ends")
-        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.wait(lambda: read(self.log + "/starts").endswith("v1 on v1"), "the application starts")
+        # The restart policy may have started the later release once more, on its own data.
+        self.assertEqual([line for line in read(self.log + "/starts").splitlines() if line != "v2 on v2"], ["v1 on", "v2 on v1", "v1 on v1"])
         self.assertEqual((self.files(), self.progress()["Failure"]), (("v1", "old", "new"), ""))
 
     def test_a_failure_half_way_returns_to_the_previous_state(self):
@@ -175,6 +177,7 @@ class SwarmTest(ProjectRestoreCase):
 
     def test_a_stack_on_a_worker(self):
         self.form_swarm(2)
+        self.cluster.host(2).load("alpine")
         self.panal("create", "--name", "reader", "-v", self.log + ":/log", "alpine", node=2).check()
         self.deploy_stack("v1")
         self.set_target(self.storage.directory())

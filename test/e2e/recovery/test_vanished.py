@@ -207,7 +207,7 @@ class HostPathTest(VanishedCase):
             self.storage.write("real/db/" + name, "go")
         self.assertFails(self.panal("start", "db"), "unfinished restore")
         self.assertIn("unfinished restore", self.panal("backup", "now").check(1).out)
-        self.assertFails(self.panal("backup", "restore", "--volume", link), "not empty")
+        self.assertFails(self.panal("backup", "restore", "--volume", link, "--to", link), "not empty")
         shutil.rmtree(real)
         self.storage.write(self.storage.directory("real/db").directory + "/note", "fresh")
         self.back_up()
