@@ -28,30 +28,28 @@ static HostPort parse_entry_address(std::string_view text) {
 
 // Returns what the entry point's own options ask for.
 static Result<EntryPointAddress> requested_entry_address(const TraefikOptions& options,
-                                                         const std::string& name) {
+                                                         const TraefikFacts& facts, const std::string& name) {
   const std::string text = traefik_option(options, "entrypoints." + name + ".address");
   const HostPort own = parse_entry_address(text);
   if (own.port == 0) return fail(Code::kUnsupported, "the ingress listens only on TCP ports");
   EntryPointAddress address{.port = own.port, .is_published = own.host != kUnpublishedHost};
-  if (!address.is_published && (!address.is_further() || !options.contains("container:networks")))
+  if (!address.is_published && (!address.is_further() || facts.networks.empty()))
     return fail(Code::kUnsupported, "the ingress cannot limit that port to Traefik's networks");
   for (const char* any : {"", "0.0.0.0", "[::]"})
     if (!address.is_further() && text.substr(0, text.find('/')) == fmt::format("{}:{}", any, own.port))
       return address;
 
-  const std::string key = kListenOptionPrefix + name;
-  for (const std::string& item : split(traefik_option(options, key), ','))
-    if (const HostPort listed = parse_entry_address(trim(item));
-        listed.port == own.port && address.is_published == (listed.host != kUnpublishedHost))
-      address.ips.insert(listed.host);
+  if (const auto listener = facts.listeners.find(name); listener != facts.listeners.end())
+    for (const std::string& item : listener->second)
+      if (const HostPort listed = parse_entry_address(item);
+          listed.port == own.port && address.is_published == (listed.host != kUnpublishedHost))
+        address.ips.insert(listed.host);
   if (!address.ips.contains(own.host))
     return fail(Code::kUnsupported,
                 fmt::format("the ingress listens there only after `panal ingress traefik on --set {}={}`",
-                            key, text));
-  if (options.contains(kOtherEngineOption))
-    return fail(Code::kUnsupported, "only Traefik's node listens there");
-  if (address.ips.size() > kMaxListenAddresses ||
-      traefik_options_below(options, kListenOptionPrefix).size() > kMaxListenOptions)
+                            listener_option(name), text));
+  if (!facts.other_engine.empty()) return fail(Code::kUnsupported, "only Traefik's node listens there");
+  if (address.ips.size() > kMaxListenAddresses || facts.listeners.size() > kMaxListenOptions)
     return fail(Code::kInvalid, fmt::format("the limit is {} listen: options with {} addresses each",
                                             kMaxListenOptions, kMaxListenAddresses));
   if (address.is_further() &&
@@ -69,15 +67,12 @@ static std::vector<std::string> entry_point_names(const TraefikOptions& options)
   return names;
 }
 
-bool has_listen_options(const TraefikOptions& options) {
-  return !traefik_options_below(options, kListenOptionPrefix).empty();
-}
-
 Result<EntryPointAddress> entry_point_address(const TraefikOptions& options, const std::string& name) {
-  TRY(EntryPointAddress address, requested_entry_address(options, name));
+  const TraefikFacts facts = read_traefik_facts(options);
+  TRY(EntryPointAddress address, requested_entry_address(options, facts, name));
   if (!address.is_further() && address.ips.empty()) return address;
   for (const std::string& other_name : entry_point_names(options)) {
-    const auto other = requested_entry_address(options, other_name);
+    const auto other = requested_entry_address(options, facts, other_name);
     if (!other || other_name == name || (address.is_published && !other->is_published)) continue;
     if (other->port == address.port)
       return fail(Code::kUnsupported,

@@ -1,8 +1,8 @@
 // Decides where the ingress serves each of Traefik's entry points, for the proxy and for the dry run. This
 // code does no I/O.
 //
-// Unless an entry point is on port 80 or 443 of all addresses, it needs the option "listen:NAME" with its
-// addresses on the host. Releases before 0.16.0 neither store nor read it, so an upgrade opens nothing.
+// Unless an entry point is on port 80 or 443 of all addresses, it needs its addresses on the host in
+// TraefikFacts::listeners. Releases before 0.16.0 neither store nor read those, so an upgrade opens nothing.
 //
 // "0.0.0.0:80" and "[::]:80" stand for both IP versions, as in Traefik. One version is written "ipv4:80" or
 // "ipv6:80", which those releases do not serve. The same holds for port 443.
@@ -10,16 +10,11 @@
 #include <cstdint>
 #include <set>
 
-#include "model/traefik_options.h"
+#include "model/traefik_facts.h"
 
 namespace panal {
 
 constexpr const char* kListenOptionsFeature = "Traefik's further ports and single addresses";
-constexpr const char* kListenOptionPrefix = "listen:";
-// If set, those options apply only on the engine with this ID, which is as in kTraefikEngineOption.
-constexpr const char* kListenerEngineOption = "container:listener";
-// Any other engine adds its own ID under this key to its copy of the options. It is never stored.
-constexpr const char* kOtherEngineOption = "container:other";
 
 struct EntryPointAddress {
   uint16_t port = 0;
@@ -29,7 +24,6 @@ struct EntryPointAddress {
   bool operator==(const EntryPointAddress&) const = default;
 };
 
-bool has_listen_options(const TraefikOptions& options);
 // Fails with the reason why the ingress does not serve the entry point.
 Result<EntryPointAddress> entry_point_address(const TraefikOptions& options, const std::string& name);
 // By name.

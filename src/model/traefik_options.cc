@@ -16,10 +16,6 @@ TraefikOptions traefik_options_below(const TraefikOptions& options, const std::s
   return below;
 }
 
-bool has_import_version2(const TraefikOptions& options) {
-  return parse_int(traefik_option(options, kImportVersionOption)).value_or(1) >= 2;
-}
-
 std::set<std::string> traefik_section_names(const TraefikOptions& options, const std::string& prefix) {
   std::set<std::string> names;
   for (const auto& [key, value] : traefik_options_below(options, prefix))

@@ -12,12 +12,6 @@ namespace panal {
 // By lowercase key, such as "basicauth.users". The items of a list are separated by commas.
 using TraefikOptions = std::map<std::string, std::string>;
 
-// An import stores this option since release 0.16.0. Without it, the ingress serves exactly the routers that
-// 0.15.0 did, so an upgrade neither opens nor closes one.
-constexpr const char* kImportVersionOption = "import:version";
-constexpr const char* kImportVersion = "2";
-bool has_import_version2(const TraefikOptions& options);
-
 // Returns an empty string if the option is absent.
 std::string traefik_option(const TraefikOptions& options, const std::string& key);
 // Returns the options whose keys start with `prefix`, by the rest of their keys.

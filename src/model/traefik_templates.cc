@@ -78,7 +78,7 @@ static std::string default_router_name(const DefaultRuleContainer& container) {
 }
 
 // The keys of `labels` are lowercase.
-static bool gets_default_router(const TraefikOptions& options, const DefaultRuleContainer& container,
+static bool gets_default_router(const TraefikFacts& facts, const DefaultRuleContainer& container,
                                 const TraefikOptions& labels) {
   const auto has_label = [&labels](std::string_view pattern) {
     return std::ranges::any_of(labels,
@@ -91,20 +91,19 @@ static bool gets_default_router(const TraefikOptions& options, const DefaultRule
   const bool names_port = has_label("traefik.http.services.*.server.port");
   if (container.networks.empty() || container.networks.contains("host")) return names_port;
   const auto is_shared = [&container](const std::string& network) {
-    return network.empty() || network == "host" || container.networks.contains(std::string(trim(network)));
+    return network == "host" || container.networks.contains(network);
   };
   return (names_port || container.exposes_port) && !container.networks.contains("none") &&
-         std::ranges::any_of(split(traefik_option(options, kTraefikNetworksOption), ','), is_shared);
+         (facts.networks.empty() || std::ranges::any_of(facts.networks, is_shared));
 }
 
-static Result<std::string> run_default_rule(const TraefikOptions& options,
+static Result<std::string> run_default_rule(const std::string& text, const TraefikFacts& facts,
                                             const DefaultRuleContainer& container) {
-  if (traefik_option(options, kTraefikNetworksOption).empty())
+  if (facts.networks.empty())
     return fail(Code::kInvalid, "it needs Traefik's networks, from --from or --set container:networks=NAME");
-  if (traefik_option(options, kTraefikEngineOption) != container.engine)
+  if (facts.engine != container.engine)
     return fail(Code::kInvalid,
                 "it applies to this node only with --set container:engine=" + container.engine);
-  const std::string& text = options.at(kDefaultRuleOption);
   if (text.size() > kMaxDefaultRuleBytes) return fail(Code::kInvalid, "it is longer than 4 KiB");
   JsonObject labels, data;
   for (const auto& [key, value] : container.labels) labels[key] = value;
@@ -120,17 +119,18 @@ static Result<std::string> run_default_rule(const TraefikOptions& options,
 Result<std::map<std::string, std::string>> apply_default_rule(const TraefikOptions& options,
                                                               const DefaultRuleContainer& container) {
   if (!has_custom_default_rule(options)) return container.labels;
+  const TraefikFacts facts = read_traefik_facts(options);
   TraefikOptions lowercase, labels = container.labels;
   for (const auto& [key, value] : labels) lowercase.emplace(lower(key), value);
   std::set<std::string> routers = traefik_section_names(lowercase, "traefik.http.routers.");
-  if (routers.empty() && gets_default_router(options, container, lowercase))
+  if (routers.empty() && gets_default_router(facts, container, lowercase))
     routers.insert(lower(default_router_name(container)));
   const auto rule_key = [](const std::string& name) { return "traefik.http.routers." + name + ".rule"; };
   std::erase_if(routers,
                 [&](const std::string& name) { return !traefik_option(lowercase, rule_key(name)).empty(); });
   if (routers.empty()) return labels;
 
-  TRY(const std::string rule, run_default_rule(options, container));
+  TRY(const std::string rule, run_default_rule(options.at(kDefaultRuleOption), facts, container));
   if (rule.size() > kMaxDefaultRuleBytes) return fail(Code::kInvalid, "its result is longer than 4 KiB");
   if (!trim(rule).empty())
     for (const std::string& name : routers) labels[rule_key(name)] = rule;

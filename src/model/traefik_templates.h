@@ -3,18 +3,13 @@
 #include <set>
 
 #include "base/template/template.h"
-#include "model/traefik_options.h"
+#include "model/traefik_facts.h"
 
 namespace panal {
 
 constexpr const char* kDefaultRuleOption = "providers.docker.defaultrule";
 // The value of a provider's "defaultrule" if Traefik is known to use its built-in one.
 constexpr const char* kBuiltInDefaultRule = "default";
-// Lists Traefik's networks.
-constexpr const char* kTraefikNetworksOption = "container:networks";
-// Identifies the engine whose containers Traefik read, by the ID of its network "none", which never changes.
-// Releases before 0.16.0 do not store it, so an upgrade applies no default rule.
-constexpr const char* kTraefikEngineOption = "container:engine";
 
 // Replaces each run of other characters than letters and digits with a dash, and removes those at the ends.
 std::string normalize_traefik_name(std::string_view name);
@@ -26,7 +21,7 @@ struct DefaultRuleContainer {
   std::map<std::string, std::string> labels = {};
   std::set<std::string> networks = {};
   bool exposes_port = false;
-  std::string engine = {};  // as in kTraefikEngineOption
+  std::string engine = {};  // as in TraefikFacts
 };
 
 bool has_custom_default_rule(const TraefikOptions& options);

@@ -283,9 +283,7 @@ static Result<std::vector<std::string>> container_addresses(const std::string& h
 
 UpstreamNames find_upstream_names(const Containers& containers, const Networks& networks,
                                   std::span<const HttpRoute> routes, const IngressSettings& settings) {
-  std::vector<std::string> traefik_networks =
-      split_label_list(traefik_option(settings.traefik_options, kTraefikNetworksOption));
-  std::erase(traefik_networks, "");
+  const std::vector<std::string> traefik_networks = read_traefik_facts(settings.traefik_options).networks;
   UpstreamNames names;
   std::set<std::string> seen;
   for (const HttpRoute& route : routes)

@@ -147,7 +147,7 @@ static std::map<uint16_t, std::vector<std::string>> clients_by_port(const Networ
                                                                     const IngressSettings& settings) {
   if (!settings.traefik_labels) return {};
   const TraefikOptions& options = settings.traefik_options;
-  const std::vector<std::string> names = split_label_list(traefik_option(options, "container:networks"));
+  const std::vector<std::string> names = read_traefik_facts(options).networks;
   std::map<uint16_t, std::vector<std::string>> by_port;
   for (const auto& [name, address] : served_entry_points(options)) {
     if (address.is_published && (address.ips.empty() || !std::ranges::all_of(address.ips, is_loopback_ip)))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/traefik_facts.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
@@ -49,9 +50,11 @@ bool NodeRoutes::on_container_changed(const Container& container) {
 IngressSettings NodeRoutes::label_settings() const {
   IngressSettings settings = local_store_.settings();
   settings.traefik_labels |= swarm_.table && swarm_.table->settings.traefik_labels;
-  const std::string listener = traefik_option(settings.traefik_options, kListenerEngineOption);
-  if (const auto none = networks_.find("none"); none && !listener.empty() && listener != (*none)->id)
-    settings.traefik_options[kOtherEngineOption] = (*none)->id;
+  TraefikFacts facts = read_traefik_facts(settings.traefik_options);
+  const auto none = networks_.find("none");
+  if (none && !facts.listener_engine.empty() && facts.listener_engine != (*none)->id)
+    facts.other_engine = (*none)->id;
+  write_traefik_facts(facts, settings.traefik_options);
   return settings;
 }
 
@@ -100,7 +103,9 @@ void NodeRoutes::update() {
 
 void NodeRoutes::update_digests() {
   IngressSettings stored = settings_;
-  const bool lacks_ports = stored.traefik_options.erase(kOtherEngineOption) > 0;
+  TraefikFacts facts = read_traefik_facts(stored.traefik_options);
+  const bool lacks_ports = !std::exchange(facts.other_engine, "").empty();
+  write_traefik_facts(facts, stored.traefik_options);
   const std::vector<uint32_t> all = route_digests(sources_, routes(), stored);
   digests_.clear();
   for (size_t i = 0; i < route_count_; ++i)

@@ -8,7 +8,7 @@
 #include "api/body.h"
 #include "ca/hosts/user_requests.h"
 #include "model/ingress_settings_json.h"
-#include "model/traefik_entry_points.h"
+#include "model/traefik_facts.h"
 #include "node/swarm_node.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
@@ -78,11 +78,12 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     report.proxy_errors.push_back({node, status.error, deps.swarm.is_member()});
 
   const IngressSettings& settings = ingress.routes().settings();
-  if (settings.traefik_labels && settings.traefik_options.contains(kOtherEngineOption))
+  const std::string engine = read_traefik_facts(settings.traefik_options).other_engine;
+  if (settings.traefik_labels && !engine.empty())
     report.notes.push_back(
         "Only Traefik's node has its single addresses and further ports. To move them to this node, run "
         "`panal ingress traefik on --set container:listener=" +
-        settings.traefik_options.at(kOtherEngineOption) + "`.");
+        engine + "`.");
 
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {

@@ -48,6 +48,37 @@ constexpr Flag kTraefikFlags[] = {
     {"unset", 0, FlagType::kStringList, "Remove a stored option of Traefik, or a section of them"},
 };
 
+// Removes those facts of the `running` Traefik that would hide a change from the comparison, or feign one.
+void align_with_stored_options(const TraefikOptions& stored, TraefikOptions& running) {
+  const TraefikFacts before = read_traefik_facts(stored);
+  TraefikFacts facts = read_traefik_facts(running);
+  // An import before release 0.16.0 lacks these, which is no change of Traefik's.
+  facts.has_version2 &= before.has_version2;
+  if (before.engine.empty()) facts.engine.clear();
+  if (before.listener_engine.empty()) facts.listener_engine.clear();
+  // Without its listener, an entry point counts as closed in Traefik, so the comparison finds each site that
+  // the stored options serve on other addresses.
+  std::erase_if(facts.listeners, [&](const auto& listener) {
+    const std::string address = "entrypoints." + listener.first + ".address";
+    return std::ranges::count(before.listeners, listener) == 0 ||
+           traefik_option(stored, address) != traefik_option(running, address);
+  });
+  write_traefik_facts(facts, running);
+}
+
+// Returns what an import of the `running` Traefik would store, apart from the differences that are no change.
+TraefikOptions comparable_options(const TraefikOptions& stored, const TraefikOptions& running) {
+  TraefikOptions options = stored_traefik_options(running);
+  // An import before release 0.16.0 has no TCP routers.
+  if (const TraefikFacts facts = read_traefik_facts(stored); !facts.has_version2 && facts.listeners.empty())
+    for (const auto& [key, value] : traefik_options_below(running, "tcp."))
+      if (!stored.contains("tcp." + key)) options.erase("tcp." + key);
+  // The user sets these to accept a limit of the proxy, and they admit no further client.
+  for (const auto& [key, value] : stored)
+    if (glob_match("*serverstransport*.insecureskipverify", key)) options[key] = value;
+  return options;
+}
+
 // Traefik may have changed since its configuration was stored, so the sites are compared with what it has
 // now.
 void add_running_traefik(const TraefikFinder& finder, const std::string& name, TraefikImport& stored) {
@@ -61,26 +92,8 @@ void add_running_traefik(const TraefikFinder& finder, const std::string& name, T
                     name, running ? running->notes.front() : running.error().message));
     return;
   }
-  // An import before release 0.16.0 lacks these, which is no change of Traefik's.
-  for (const char* key : {kImportVersionOption, kTraefikEngineOption})
-    if (!stored.options.contains(key)) running->options.erase(key);
-  stored.running_options = stored_traefik_options(running->options);
-  if (!has_import_version2(stored.options) && !has_listen_options(stored.options))
-    for (const auto& [key, value] : traefik_options_below(running->options, "tcp."))
-      if (!stored.options.contains("tcp." + key)) stored.running_options.erase("tcp." + key);
-  // The user sets these to accept a limit of the proxy, and they admit no further client.
-  for (const auto& [key, value] : stored.options)
-    if (glob_match("*serverstransport*.insecureskipverify", key)) stored.running_options[key] = value;
-  // Without its option, an entry point counts as closed in Traefik, so the comparison finds each site that
-  // the stored options serve on other addresses.
-  for (const auto& [name, list] : traefik_options_below(running->options, kListenOptionPrefix))
-    if (const std::string key = kListenOptionPrefix + name, address = "entrypoints." + name + ".address";
-        traefik_option(stored.options, key) != list ||
-        traefik_option(stored.options, address) != running->options.at(address)) {
-      stored.running_options.erase(key);
-      running->options.erase(key);
-    }
-  if (!stored.options.contains(kListenerEngineOption)) stored.running_options.erase(kListenerEngineOption);
+  align_with_stored_options(stored.options, running->options);
+  stored.running_options = comparable_options(stored.options, running->options);
   stored.has_drifted = stored.running_options != stored.options;
   stored.certificates = std::move(running->certificates);
   stored.unfiltered_running_options = std::move(running->options);
@@ -211,9 +224,10 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
     add_listen_option(imported.deployment, name, inner, file);
   }
   // This is the first import of a static configuration.
-  if (traefik_section_names(imported.options, "entrypoints.").empty() &&
-      !traefik_section_names(file, "entrypoints.").empty())
-    file[kImportVersionOption] = kImportVersion;
+  TraefikFacts facts = read_traefik_facts(file);
+  facts.has_version2 |= traefik_section_names(imported.options, "entrypoints.").empty() &&
+                        !traefik_section_names(file, "entrypoints.").empty();
+  write_traefik_facts(facts, file);
   // A definition in the file replaces the earlier one as a whole.
   for (const auto& [key, value] : file)
     if (const std::vector<std::string> parts = split(key, '.');
@@ -224,8 +238,9 @@ Result<> import_local_file(const std::string& path, TraefikImport& imported) {
 }
 
 std::string option_key(const std::string& text) {
-  return text.starts_with("file:") ? text
-                                   : lower(text.substr(std::min(text.size(), text.find_first_not_of('-'))));
+  return is_password_file_option(text)
+             ? text
+             : lower(text.substr(std::min(text.size(), text.find_first_not_of('-'))));
 }
 
 Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
@@ -248,18 +263,14 @@ Result<> apply_option_flags(const Args& args, TraefikImport& imported) {
     const std::string value = text.substr(equals + 1);
     if (value.empty() && !key.contains(".headers.custom"))
       return invalid_flag_value("--set", text, "the value is empty: use --unset to remove an option");
-    if (key == kImportVersionOption && value != kImportVersion)
-      return invalid_flag_value("--set", text, std::string("the value must be ") + kImportVersion);
     const auto is_flag = [&key](const char* end) { return key.ends_with(end); };
     if (std::ranges::any_of(kTraefikSwitches, is_flag) && !parse_bool(value))
       return invalid_flag_value("--set", text, "the value must be true or false");
-    if (!key.starts_with("file:") && !key.starts_with("host:") && !key.starts_with(kListenOptionPrefix) &&
-        !key.starts_with("container:") && key != kIncompleteImportOption && key != kImportVersionOption) {
-      // Traefik's own labels have the keys of a file, after a prefix.
-      const auto known =
-          check_traefik_keys({{key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key, value}});
-      if (!known) return invalid_flag_value("--set", text, known.error().message);
-    }
+    // Traefik's own labels have the keys of a file, after a prefix.
+    const std::string file_key = key.starts_with("traefik.") ? key.substr(key.find('.') + 1) : key;
+    const Result<> checked = is_stored_traefik_fact(key) ? check_traefik_fact(key, value)
+                                                         : check_traefik_keys({{file_key, value}});
+    if (!checked) return invalid_flag_value("--set", text, checked.error().message);
     imported.options[key] = value;
   }
   // The options of an entry point without an address, such as its password, would have no effect.

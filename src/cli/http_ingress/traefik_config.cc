@@ -95,7 +95,7 @@ Result<> flatten_toml(const std::string& text, TraefikOptions& options) {
 // Returns the key of the surrounding section if that may hold secrets and is never applied, or else nullopt.
 std::optional<std::string> secret_section(const std::string& key) {
   constexpr std::string_view kPlugin = ".plugin.", kHealthCheck = ".loadbalancer.healthcheck";
-  if (key.starts_with("file:") || key.starts_with("host:")) return std::nullopt;
+  if (is_stored_traefik_fact(key)) return std::nullopt;
   if (key.contains(kPlugin)) return key.substr(0, key.find('.', key.find(kPlugin) + kPlugin.size()));
   if (key.contains(kHealthCheck)) return key.substr(0, key.find(kHealthCheck) + kHealthCheck.size());
   if (glob_match("http.serverstransports.*.certificates[*", key)) return key.substr(0, key.rfind('['));
@@ -221,15 +221,8 @@ bool is_stored_traefik_option(const std::string& key) {
                                               "tls.stores.default.defaultgeneratedcert.domain.*",
                                               "traefik.http.routers.*",
                                               "traefik.http.middlewares.*",
-                                              "traefik.http.services.*",
-                                              "file:*",
-                                              "host:*",
-                                              "listen:*",
-                                              "container:networks",
-                                              "container:engine",
-                                              "container:listener",
-                                              kImportVersionOption,
-                                              kIncompleteImportOption};
+                                              "traefik.http.services.*"};
+  if (is_stored_traefik_fact(key)) return true;
   for (const char* provider : {"providers.docker", "providers.swarm"})
     for (const char* option : {"", ".exposedbydefault", ".network", ".constraints", ".defaultrule"})
       if (key == std::string(provider) + option) return true;

@@ -7,13 +7,11 @@
 #include <span>
 
 #include "model/certificate_import.h"
-#include "model/traefik_options.h"
+#include "model/traefik_facts.h"
 
 namespace panal::cli {
 
 constexpr size_t kMaxTraefikFileBytes = 1 << 20;
-// This option of Panal's own is set if Traefik's files or its static configuration could not be read.
-constexpr const char* kIncompleteImportOption = "incomplete";
 
 // Returns an empty string if the variable is not set.
 std::string environment_value(std::span<const std::string> environment, const std::string& name);

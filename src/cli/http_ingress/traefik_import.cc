@@ -40,15 +40,11 @@ class TraefikReader {
             bind_template_variables(options().at(kDefaultRuleOption), traefik_.environment);
       publish_entry_points();
     }
-    if (traefik_.container_id.empty() || !is_static_known_) options()[kIncompleteImportOption] = "true";
     TRYV(read_dynamic_files());
     drop_unnamed_listeners(finder_.workloads(), options());
-    add_hosts();
-    if (has_custom_default_rule(options()) && !traefik_.engine.empty())
-      options()[kTraefikEngineOption] = traefik_.engine;
-    options()[kImportVersionOption] = kImportVersion;
+    add_deployment_facts();
     add_own_labels();
-    TRYV(read_password_files());
+    TRYV(add_password_files());
     TRYV(read_certificates());
     return std::move(out_);
   }
@@ -134,16 +130,23 @@ class TraefikReader {
       if (lower(label).starts_with("traefik.http.")) options().emplace(lower(label), value);
   }
 
-  // Records how Traefik resolves the hosts in the URLs of servers.
-  void add_hosts() {
-    std::vector<std::string> networks;
-    std::ranges::transform(traefik_.endpoints, std::back_inserter(networks), &TraefikEndpoint::network);
-    if (traefik_.is_on_host_network) networks = {"host"};
-    std::ranges::sort(networks);
-    options()[kTraefikNetworksOption] = networks.empty() ? "none" : join(networks, ",");
-    for (const auto& [name, address] : traefik_.extra_hosts) options()["host:" + name] = address;
-    if (traefik_.is_on_host_network)
-      for (const char* key : {"host:127.0.0.1", "host:localhost"}) options()[key] = "host-gateway";
+  // The networks and hosts say how Traefik resolves the names in the URLs of servers.
+  void add_deployment_facts() {
+    TraefikFacts facts = read_traefik_facts(options());
+    facts.has_version2 = true;
+    facts.is_incomplete = traefik_.container_id.empty() || !is_static_known_;
+    if (has_custom_default_rule(options())) facts.engine = traefik_.engine;
+
+    facts.networks.clear();
+    std::ranges::transform(traefik_.endpoints, std::back_inserter(facts.networks), &TraefikEndpoint::network);
+    std::ranges::sort(facts.networks);
+    if (facts.networks.empty()) facts.networks = {"none"};
+    facts.hosts = traefik_.extra_hosts;
+    if (traefik_.is_on_host_network) {
+      facts.networks = {"host"};
+      for (const char* name : {"127.0.0.1", "localhost"}) facts.hosts[name] = "host-gateway";
+    }
+    write_traefik_facts(facts, options());
   }
 
   std::string published_address(const std::string& name, const std::string& address) {
@@ -219,7 +222,7 @@ class TraefikReader {
       }
   }
 
-  Result<> read_password_files() {
+  Result<> add_password_files() {
     std::vector<std::string> paths;
     for (const TraefikWorkload& workload : finder_.workloads())
       for (const auto& [label, value] : workload.labels)
@@ -227,13 +230,15 @@ class TraefikReader {
           paths.emplace_back(trim(value));
     for (const auto& [key, value] : options())
       if (glob_match("http.middlewares.*.basicauth.usersfile", key)) paths.push_back(value);
+    TraefikFacts facts = read_traefik_facts(options());
     for (const std::string& path : paths) {
       TRY(const auto content, finder_.read_file(traefik_, path));
       // A label may name any file, and only lines of passwords may become public settings.
       for (const std::string& line : split(content.value_or(""), '\n'))
         if (glob_match("*:$*$*", line) || glob_match("*:{SHA}*", line))
-          append_line(options()["file:" + path], std::string(trim(line)));
+          append_line(facts.password_files[path], std::string(trim(line)));
     }
+    write_traefik_facts(facts, options());
     return {};
   }
 

@@ -23,7 +23,7 @@ struct TraefikImport {
   bool is_unchecked = false;     // A note says why the sites may not behave as they do today.
   TraefikDeployment deployment;  // of the Traefik that serves the sites, if there is one
 
-  bool is_complete() const { return !options.contains(kIncompleteImportOption); }
+  bool is_complete() const { return !read_traefik_facts(options).is_incomplete; }
   // Returns `options`, and the further ones of the running Traefik.
   TraefikOptions all_options() const;
   void set_running_error(std::string message);

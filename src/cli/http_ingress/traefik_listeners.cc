@@ -55,11 +55,13 @@ void add_listen_option(const TraefikDeployment& traefik, const std::string& name
         addresses.push_back(it->second);
   }
   if (addresses.empty()) return;
-  options[kListenOptionPrefix + name] = join(addresses, ",");
+  TraefikFacts facts = read_traefik_facts(options);
+  facts.listeners[name] = std::move(addresses);
   // A node that joins later must not open the port.
   if (!is_unpublished(address) && !traefik.has_other_nodes && !traefik.mesh_ports.contains(port) &&
       !traefik.engine.empty())
-    options[kListenerEngineOption] = traefik.engine;
+    facts.listener_engine = traefik.engine;
+  write_traefik_facts(facts, options);
 }
 
 void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikOptions& options) {
@@ -71,8 +73,11 @@ void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikO
   };
   add_names(options);
   for (const TraefikWorkload& workload : workloads) add_names(workload.labels);
-  for (const auto& [name, list] : traefik_options_below(options, kListenOptionPrefix))
-    if (is_unpublished(list) && !named.contains(name)) options.erase(kListenOptionPrefix + name);
+  TraefikFacts facts = read_traefik_facts(options);
+  std::erase_if(facts.listeners, [&named](const auto& listener) {
+    return std::ranges::any_of(listener.second, is_unpublished) && !named.contains(listener.first);
+  });
+  write_traefik_facts(facts, options);
 }
 
 namespace {
@@ -101,17 +106,20 @@ Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
   return limits;
 }
 
-// Returns null if the ingress can listen at the addresses in `list`.
+// Returns null if the ingress can listen at the addresses.
 const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOptions& options,
-                                   const std::string& name, const std::string& list) {
+                                   const std::string& name, std::span<const std::string> addresses) {
   if (limits.has_older_node) return kOlderNodeObstacle;
-  if (!has_web_port(list) &&
-      !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
+  const bool is_web = std::ranges::any_of(addresses, has_web_port);
+  if (!is_web && !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
-  if (is_unpublished(list) || list.starts_with(':') || list.contains(",:")) return nullptr;
+  const auto names_no_address = [](const std::string& text) {
+    return is_unpublished(text) || text.starts_with(':');
+  };
+  if (std::ranges::any_of(addresses, names_no_address)) return nullptr;
   if (limits.has_other_addresses)
     return "a swarm with several nodes or a floating address listens on all addresses";
-  return limits.has_panal_routes && has_web_port(list)
+  return limits.has_panal_routes && is_web
              ? "the routes of panal.ingress labels use that port on all addresses"
              : nullptr;
 }
@@ -121,7 +129,7 @@ const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOp
 void keep_both_ip_versions(const TraefikOptions& stored, const std::string& name, TraefikImport& imported) {
   const std::string key = "entrypoints." + name + ".address";
   const std::string address = traefik_option(imported.options, key), before = traefik_option(stored, key);
-  if (imported.options.contains(kListenOptionPrefix + name) ||
+  if (read_traefik_facts(imported.options).listeners.contains(name) ||
       (address != "ipv4" + before && address != "ipv6" + before))
     return;
   imported.options[key] = before;
@@ -143,8 +151,8 @@ void report_dropped_workloads(const TraefikFinder& finder, TraefikImport& import
 
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
                                const std::set<std::string>& requested, TraefikImport& imported) {
-  const TraefikOptions listeners = traefik_options_below(imported.options, kListenOptionPrefix);
   if (imported.options == stored) return {};
+  const TraefikFacts facts = read_traefik_facts(imported.options);
   TRY(const ListenerLimits limits, read_listener_limits(finder));
   const auto drop = [&](const std::string& key, const char* reason) -> Result<> {
     if (!reason || traefik_option(stored, key) == imported.options.at(key)) return {};
@@ -154,13 +162,13 @@ Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions
     imported.notes.push_back("WARNING: " + message + ".");
     return {};
   };
-  for (const auto& [name, list] : listeners) {
+  for (const auto& [name, addresses] : facts.listeners) {
     TRYV(
-        drop(kListenOptionPrefix + name, find_listener_obstacle(limits, imported.all_options(), name, list)));
+        drop(listener_option(name), find_listener_obstacle(limits, imported.all_options(), name, addresses)));
     keep_both_ip_versions(stored, name, imported);
   }
   if (!limits.has_older_node) return {};
-  if (has_import_version2(imported.options) && !has_import_version2(stored))
+  if (facts.has_version2 && !read_traefik_facts(stored).has_version2)
     report_dropped_workloads(finder, imported);
   // An older daemon would store these, and its upgrade would then open routers.
   for (const char* key : {kTraefikEngineOption, kImportVersionOption})

@@ -255,8 +255,9 @@ void add_lost_endpoints(const TraefikSetup& setup, std::span<const RouteReport> 
 void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses) {
   std::set<std::string> kept;
   for (const auto& [key, value] : setup.options)
-    if (matches_option("entrypoints.*.address listen:*", key))
-      for (const std::string& address : split(value, ',')) kept.insert(address);
+    if (matches_option("entrypoints.*.address", key)) kept.insert(value);
+  for (const auto& [name, addresses] : read_traefik_facts(setup.options).listeners)
+    kept.insert(addresses.begin(), addresses.end());
   for (const auto& [port, address] : setup.traefik.published) {
     if (kept.contains(address) || matches_option("*:80 *:443", address)) continue;
     std::string instead = port == "80" || port == "443" ? port : "";
@@ -270,9 +271,10 @@ void add_lost_ports(const TraefikSetup& setup, std::vector<TraefikLoss>& losses)
 
 TraefikLoss lost_dns_settings(const TraefikSetup& setup) {
   std::set<std::string> names = upstream_hosts(setup.options, kServerUrls);
-  std::erase_if(names, [&setup](const std::string& name) {
-    return name.find_first_not_of("0123456789.") == std::string::npos ||
-           setup.options.contains("host:" + name) || is_workload_name(setup, name);
+  const TraefikFacts facts = read_traefik_facts(setup.options);
+  std::erase_if(names, [&](const std::string& name) {
+    return name.find_first_not_of("0123456789.") == std::string::npos || facts.hosts.contains(name) ||
+           is_workload_name(setup, name);
   });
   TraefikLoss loss{"the DNS settings " + join(setup.traefik.dns_settings, ", "),
                    "the ingress uses the host's"};

@@ -25,7 +25,7 @@ struct TraefikDeployment {
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
   std::set<std::string> mesh_ports = {};  // the host's ports that the routing mesh has on every node
-  std::string engine = {};  // as in kTraefikEngineOption; empty for a service among several nodes
+  std::string engine = {};                // as in TraefikFacts; empty for a service among several nodes
   bool has_other_nodes = false;
   bool is_on_host_network = false;
   bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
@@ -52,7 +52,7 @@ struct TraefikWorkload {
   std::set<std::string> aliases = {};
   std::string network_owner = {};
   bool exposes_port = false;
-  std::string engine = {};  // as in kTraefikEngineOption
+  std::string engine = {};  // as in TraefikFacts
 };
 
 }  // namespace panal::cli

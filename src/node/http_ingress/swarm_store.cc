@@ -183,8 +183,8 @@ Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
     CO_TRYV(
         check_listens_everywhere(settings, store().cluster.ingress, "several nodes or a floating address"));
   CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
-  if (has_listen_options(settings.traefik_options) &&
-      !has_listen_options(store().cluster.ingress.traefik_options))
+  if (!read_traefik_facts(settings.traefik_options).listeners.empty() &&
+      read_traefik_facts(store().cluster.ingress.traefik_options).listeners.empty())
     CO_TRYV(check_managers_support(store(), kListenOptionsFeature, kRelease16));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);

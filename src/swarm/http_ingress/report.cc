@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/cluster_state.h"
+#include "model/traefik_facts.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/routes.h"
@@ -286,7 +287,7 @@ static void note_older_proxies(const IngressSettings& settings, const ProxySumma
   if (proxies.older_nodes > 0)
     report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
                            std::to_string(proxies.older_nodes) + " of them.");
-  if (settings.traefik_labels && has_import_version2(settings.traefik_options) &&
+  if (settings.traefik_labels && read_traefik_facts(settings.traefik_options).has_version2 &&
       !proxies.node_before_release16.empty())
     report.notes.push_back(
         "Nodes with a release before 0.16.0 ignore import:version, so their Traefik routes may differ from "

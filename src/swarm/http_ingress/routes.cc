@@ -29,7 +29,7 @@ class RouteParser {
     if (!is_traefik_enabled(source.labels, settings_, provider_of(source))) return;
     TraefikLabels& labels = traefik_labels_[&source] = group_traefik_labels(source.labels);
     const Result<> syntax = instance_.is_known() ? check_traefik_label_syntax(source.labels) : Result<>{};
-    const bool is_dropped = !syntax && has_import_version2(settings_.traefik_options);
+    const bool is_dropped = !syntax && instance_.facts().has_version2;
     if (!syntax) (is_dropped ? labels.error : labels.warning) = syntax.error().message;
     // A service keeps its middlewares, because a user who is no admin must not close the routers of others.
     if (!is_dropped || !source.is_container()) middlewares_.add(labels);
@@ -104,7 +104,7 @@ bool is_same_router(const HttpRoute& a, const HttpRoute& b) {
 class RouteClaims {
  public:
   explicit RouteClaims(const IngressSettings& settings)
-      : keeps_other_hosts_(has_import_version2(settings.traefik_options)) {}
+      : keeps_other_hosts_(read_traefik_facts(settings.traefik_options).has_version2) {}
 
   // Adds the route, and marks the matches that an earlier route has. Returns the conflicts.
   std::vector<std::string> add(HttpRoute& route) {

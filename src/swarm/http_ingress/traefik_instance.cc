@@ -30,7 +30,7 @@ static TraefikOptions file_definitions_as_labels(const TraefikOptions& options) 
 }
 
 TraefikInstance::TraefikInstance(const TraefikOptions& options)
-    : options_(options), own_labels_(group_traefik_labels(options)) {
+    : options_(options), facts_(read_traefik_facts(options)), own_labels_(group_traefik_labels(options)) {
   std::vector<std::string> all;
   for (const auto& [key, address] : traefik_options_below(options, "entrypoints.")) {
     const std::string name = key.substr(0, key.find('.'));
@@ -49,7 +49,7 @@ TraefikInstance::TraefikInstance(const TraefikOptions& options)
 }
 
 Result<std::string> TraefikInstance::upstream_host(const std::string& name) const {
-  const std::string address = traefik_option(options_, "host:" + name);
+  const std::string address = traefik_option(facts_.hosts, name);
   if (address.empty()) return parse_upstream_host(name);
   TRYV(parse_route_host(name));
   return parse_upstream_host(address == "host-gateway" ? kHostGatewayName : address);
@@ -67,7 +67,7 @@ void TraefikInstance::set_entry_port(HttpRoute& route, uint16_t port) const {
 }
 
 bool has_stored_sites(const IngressSettings& settings) {
-  const bool serves_tcp = has_listen_options(settings.traefik_options);
+  const bool serves_tcp = !read_traefik_facts(settings.traefik_options).listeners.empty();
   return settings.traefik_labels &&
          std::ranges::any_of(settings.traefik_options, [serves_tcp](const auto& option) {
            const auto& [key, value] = option;

@@ -2,9 +2,8 @@
 // does no I/O.
 //
 // The options hold Traefik's static configuration, the "http." and "tls.options." keys of its dynamic files,
-// the "traefik.http." labels of its own service, a "host:NAME" entry for each of its extra hosts, and a
-// "file:PATH" entry for each file of passwords. The address of an entry point is that on which the host
-// publishes it.
+// the "traefik.http." labels of its own service, and the TraefikFacts. The address of an entry point is that
+// on which the host publishes it.
 #pragma once
 #include "model/traefik_entry_points.h"
 #include "swarm/http_ingress/route.h"
@@ -24,6 +23,7 @@ class TraefikInstance {
   explicit TraefikInstance(const TraefikOptions& options);
 
   const TraefikOptions& options() const { return options_; }
+  const TraefikFacts& facts() const { return facts_; }
   // If there are none, Traefik's static configuration is unknown, and routers go by customary names.
   const std::map<std::string, TraefikEntryPoint>& entry_points() const { return entry_points_; }
   bool is_known() const { return !entry_points_.empty(); }
@@ -46,6 +46,7 @@ class TraefikInstance {
 
  private:
   const TraefikOptions& options_;
+  const TraefikFacts facts_;
   std::map<std::string, TraefikEntryPoint> entry_points_;
   std::vector<std::string> default_entry_points_;
   TraefikLabels files_, own_labels_;

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/text.h"
-#include "model/traefik_entry_points.h"
+#include "model/traefik_facts.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -49,7 +49,7 @@ bool is_traefik_enabled(const std::map<std::string, std::string>& labels, const 
              .value_or(false) &&
          (!traefik_options_below(labels, "traefik.http.").empty() ||
           (!traefik_options_below(labels, "traefik.tcp.").empty() &&
-           has_listen_options(settings.traefik_options))) &&
+           !read_traefik_facts(settings.traefik_options).listeners.empty())) &&
          std::ranges::none_of(labels, is_disabling);
 }
 

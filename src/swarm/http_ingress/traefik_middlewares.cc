@@ -122,8 +122,7 @@ static Result<> take_traefik_headers(TraefikOptions& middleware, const TraefikIn
   middleware::Headers headers{.request = take_traefik_options_below(options, "customrequestheaders.")};
   // Guides suggest these two for WebSockets, which the proxy passes on without them.
   for (const auto& [name, value] : {std::pair{"connection", "upgrade"}, std::pair{"upgrade", "websocket"}})
-    if (has_import_version2(instance.options()) &&
-        lower(traefik_option(headers.request, name)).contains(value)) {
+    if (instance.facts().has_version2 && lower(traefik_option(headers.request, name)).contains(value)) {
       headers.request.erase(name);
       route.warnings.push_back(std::string("the custom request header ") + name + " is ignored");
     }
@@ -222,10 +221,10 @@ static Result<Middleware> take_allow_list(const std::string& type, TraefikOption
 static Result<Middleware> take_basic_auth(TraefikOptions& options, const TraefikInstance& instance) {
   std::vector<std::string> entries = split(take_traefik_option(options, "basicauth.users"), ',');
   if (const std::string path = take_traefik_option(options, "basicauth.usersfile"); !path.empty()) {
-    if (!instance.options().contains("file:" + path))
+    if (!instance.facts().password_files.contains(path))
       return fail(Code::kInvalid, "basicauth.usersfile " + quote_label_text(path) +
                                       " was not imported from Traefik: use basicauth.users");
-    std::ranges::move(split(instance.options().at("file:" + path), '\n'), std::back_inserter(entries));
+    std::ranges::move(split(instance.facts().password_files.at(path), '\n'), std::back_inserter(entries));
   }
   middleware::BasicAuth auth;
   TRY(auth.users, parse_password_entries(entries));
@@ -247,7 +246,7 @@ static Result<Middleware> take_forward_auth(TraefikOptions& all, const TraefikIn
   auth.names_site = auth.protocol == RouteProtocol::kHttps && !skips_verification;
   // A user who is no admin can only write a name without a dot.
   if (auth.names_site &&
-      (auth.port != 443 || !auth.authority.contains('.') || !has_import_version2(instance.options())))
+      (auth.port != 443 || !auth.authority.contains('.') || !instance.facts().has_version2))
     return fail(Code::kInvalid,
                 "forwardauth cannot verify a certificate: use the service's own name and port, as in "
                 "http://authelia:9091");

@@ -194,8 +194,7 @@ static Result<> take_router_rule(TraefikOptions& router, const TraefikInstance& 
   TraefikRule rule = parse_traefik_rule(text, syntax.empty() ? instance.rule_syntax() : syntax);
   route.matches = std::move(rule.matches);
   parsed.gap = rule.gap;
-  if (rule.gap == RuleGap::kInvalidHost && !has_import_version2(instance.options()))
-    parsed.gap = RuleGap::kHosts;
+  if (rule.gap == RuleGap::kInvalidHost && !instance.facts().has_version2) parsed.gap = RuleGap::kHosts;
   // With its configuration known, all routers compete as in Traefik.
   route.has_explicit_priority = priority.value_or(0) != 0 || instance.is_known();
   // If the priority is unknown, the router's 503 must win.
@@ -346,7 +345,7 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
     // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
     // service.
     const bool spares_other_sites =
-        !router.route.traefik_service.empty() || has_import_version2(context.instance.options());
+        !router.route.traefik_service.empty() || context.instance.facts().has_version2;
     if (source.id == kTraefikSource && spares_other_sites &&
         (router.gap == RuleGap::kSyntax || router.gap == RuleGap::kInvalidHost))
       place_failed_router(hosts_of(routers, router.route.traefik_service), router);

@@ -168,8 +168,7 @@ static Result<> apply_named_service(const std::string& name, const RouteSource& 
       return fail(Code::kInvalid, "no imported file defines it: run `panal ingress traefik on --file FILE`");
     return apply_load_balancer(std::move(service), /*is_in_file=*/true, instance, route);
   }
-  if (source.id == kTraefikSource && !labels.services.contains(name) &&
-      !has_import_version2(instance.options()))
+  if (source.id == kTraefikSource && !labels.services.contains(name) && !instance.facts().has_version2)
     return fail(Code::kInvalid,
                 "a stored router can use a container's service only after `panal ingress traefik on --set "
                 "import:version=2`");
@@ -252,11 +251,11 @@ static std::map<std::string, TraefikOptions> own_or_default_services(const Route
 std::map<std::string, TraefikOptions> container_services(
     const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance) {
   const TraefikOptions& options = instance.options();
-  if (!has_import_version2(options) ||
+  if (!instance.facts().has_version2 ||
       !parse_bool(traefik_option(options, "providers.docker")).value_or(true) ||
       !traefik_constraint(options, TraefikProvider::kDocker))
     return {};
-  const std::vector<std::string> networks = split_label_list(traefik_option(options, kTraefikNetworksOption));
+  const std::vector<std::string>& networks = instance.facts().networks;
   const auto is_shared = [&networks](const RouteNetwork& network) {
     return network.name != "bridge" && std::ranges::count(networks, network.name) > 0;
   };

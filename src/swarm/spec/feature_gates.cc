@@ -226,7 +226,8 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())
     return unsupported_error(hostname, version, "DNS providers");
   // It would let a user take another's host on such an entry point.
-  if (parse_release(version) < kRelease16 && has_listen_options(store.cluster.ingress.traefik_options))
+  if (parse_release(version) < kRelease16 &&
+      !read_traefik_facts(store.cluster.ingress.traefik_options).listeners.empty())
     return unsupported_error(hostname, version, kListenOptionsFeature);
   return {};
 }
