@@ -13,6 +13,7 @@ namespace {
 constexpr uint16_t kRecursionDesired = 0x0100, kClassInternet = 1, kUdpPayloadBytes = 1232;
 constexpr uint16_t kResponseCodeMask = 0x000f, kNameError = 3;
 constexpr size_t kMaxNameBytes = 255, kMaxNameLabelBytes = 63;
+constexpr int kRecordSections = 3;  // The answers, the authorities and the additional records.
 
 // Reads a packet from front to back. A read beyond the end marks it as damaged and returns zeros.
 class PacketReader {
@@ -97,20 +98,22 @@ std::string dns_query(uint16_t id, std::string_view name, uint16_t type) {
   return out;
 }
 
-Result<std::vector<DnsAnswer>> parse_dns_answers(std::string_view response) {
+static Result<std::vector<DnsAnswer>> parse_dns_sections(std::string_view response, int section_count) {
   PacketReader reader(response, 2);  // The header starts with the ID.
   const uint16_t code = reader.number(2) & kResponseCodeMask;
   if (code != 0 && code != kNameError)
     return fail(Code::kUnavailable, "the DNS server responded with error " + std::to_string(code));
-  const uint16_t question_count = reader.number(2), answer_count = reader.number(2);
-  reader.bytes(4);  // The counts of the other two sections.
+  const uint16_t question_count = reader.number(2);
+  size_t record_count = 0;
+  for (int section = 0; section < kRecordSections; ++section)
+    if (const uint16_t count = reader.number(2); section < section_count) record_count += count;
   for (uint16_t i = 0; i < question_count && !reader.is_damaged(); ++i) {
     reader.name();
     reader.bytes(4);  // The type and the class.
   }
 
   std::vector<DnsAnswer> answers;
-  for (uint16_t i = 0; i < answer_count && !reader.is_damaged(); ++i) {
+  for (size_t i = 0; i < record_count && !reader.is_damaged(); ++i) {
     DnsAnswer answer{.name = reader.name(), .type = reader.number(2)};
     reader.bytes(6);  // The class and the TTL.
     const uint16_t size = reader.number(2);
@@ -125,6 +128,14 @@ Result<std::vector<DnsAnswer>> parse_dns_answers(std::string_view response) {
   }
   if (reader.is_damaged()) return fail(Code::kInvalid, "the DNS server sent an invalid response");
   return answers;
+}
+
+Result<std::vector<DnsAnswer>> parse_dns_answers(std::string_view response) {
+  return parse_dns_sections(response, 1);
+}
+
+Result<std::vector<DnsAnswer>> parse_dns_records(std::string_view response) {
+  return parse_dns_sections(response, kRecordSections);
 }
 
 }  // namespace panal

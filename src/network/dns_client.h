@@ -23,5 +23,7 @@ struct DnsAnswer {
 };
 // Returns the answer section, which is empty if the name does not exist. Fails for any other error code.
 Result<std::vector<DnsAnswer>> parse_dns_answers(std::string_view response);
+// Also returns the authority and additional sections, in which a server refers to those of a child zone.
+Result<std::vector<DnsAnswer>> parse_dns_records(std::string_view response);
 
 }  // namespace panal

@@ -7,6 +7,7 @@
 #include "base/task.h"
 #include "base/time.h"
 #include "io/entropy.h"
+#include "network/dns_client.h"
 
 namespace panal::acme {
 
@@ -52,7 +53,8 @@ class NameServers {
   explicit NameServers(Deps deps) : deps_(std::move(deps)) {}
 
   // Returns true if every name server of the record's zone that responds has the record, and at least one
-  // does. It follows aliases, with which users delegate the challenge to another zone.
+  // does. It follows aliases, with which users delegate the challenge to another zone. If the resolver has a
+  // private view of the zone, the servers that the parent zone names count, too.
   Task<bool> have_record(DnsRecord record);
   // Returns where to create the record `name`: at the end of its aliases, unless the first one comes from a
   // wildcard, which the new record overrides.
@@ -62,7 +64,10 @@ class NameServers {
   using Addresses = std::vector<std::string>;
   Task<Result<std::vector<std::string>>> query(std::string name, uint16_t type, Addresses servers);
   Task<std::string> follow_aliases(std::string name);
+  Task<std::vector<Addresses>> resolve_servers(std::vector<std::string> hosts, std::vector<DnsAnswer> glue);
   Task<std::vector<Addresses>> find_servers(std::string name);
+  Task<std::vector<Addresses>> find_delegated_servers(std::string name);
+  Task<bool> all_have_value(std::vector<Addresses> servers, std::string name, std::string value);
   Task<bool> have_value(std::string name, std::string value);
 
   Deps deps_;

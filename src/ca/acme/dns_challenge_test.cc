@@ -13,6 +13,8 @@ class FakeDns {
  public:
   // By server, and by name and type.
   std::map<std::string, std::map<std::pair<std::string, uint16_t>, std::string>> records;
+  // By server: the zone to which it refers every query, its name server, and the address of that.
+  std::map<std::string, std::tuple<std::string, std::string, std::string>> referrals;
 
   bool has_record(const acme::DnsRecord& record) {
     test::SeededEntropy entropy(1);
@@ -31,7 +33,22 @@ class FakeDns {
     return out + '\0';
   }
 
+  static std::string encode_record(const std::string& name, char type, const std::string& data) {
+    return encode_name(name) + std::string{0, type, 0, 1, 0, 0, 0, 0, 0, static_cast<char>(data.size())} +
+           data;
+  }
+
+  std::string refer(const std::string& query, const std::string& server) const {
+    const auto& [zone, host, address] = referrals.at(server);
+    std::string response = dns_address_response(query, {}, 600), glue;
+    for (const std::string& part : split(address, '.'))
+      glue += static_cast<char>(parse_int(part).value_or(0));
+    response[9] = response[11] = 1;  // the numbers of authorities and additional records
+    return response + encode_record(zone, kDnsNs, encode_name(host)) + encode_record(host, kDnsA, glue);
+  }
+
   Task<Result<std::string>> exchange(std::string query, std::vector<std::string> servers) {
+    if (referrals.contains(servers.at(0))) co_return refer(query, servers[0]);
     if (!records.contains(servers.at(0))) co_return fail(Code::kTimeout, "no DNS server responded");
     const DnsQuestion question = parse_dns_query(query).value_or(DnsQuestion{});
     const std::vector<std::string> values = split(records[servers[0]][{question.name, question.type}], ' ');
@@ -67,6 +84,26 @@ TEST_CASE("a DNS challenge waits for every name server of the zone that its alia
   CHECK(!dns.has_record(record));
   dns.records["192.0.2.2"][txt] = "digest";
   CHECK(dns.has_record(record));
+}
+
+TEST_CASE("with split DNS, a DNS challenge asks the servers that the parent zones name") {
+  const acme::DnsRecord record{"_acme-challenge.shop.home.example.org", "digest"};
+  FakeDns dns;
+  dns.records["resolver"] = {{{"org", kDnsNs}, "a.registry.test"},
+                             {{"a.registry.test", kDnsA}, "192.0.2.1"},
+                             {{"example.org", kDnsNs}, "ns.example.org"},
+                             {{"ns.example.org", kDnsA}, "10.0.0.1"}};
+  dns.records["10.0.0.1"] = {};
+  dns.referrals = {{"192.0.2.1", {"example.org", "ns.example.org", "192.0.2.2"}},
+                   {"192.0.2.2", {"home.example.org", "ns.provider.test", "192.0.2.3"}}};
+  dns.records["192.0.2.3"] = {};
+  CHECK(!dns.has_record(record));
+  dns.records["192.0.2.3"][{record.name, kDnsTxt}] = "digest";
+  CHECK(dns.has_record(record));
+  for (const char* zone : {"other.example.org", "me.example.org", "example.org", "org"}) {
+    std::get<0>(dns.referrals["192.0.2.2"]) = zone;
+    CHECK_MESSAGE(!dns.has_record(record), std::string(zone));
+  }
 }
 
 TEST_CASE("without name servers, a DNS challenge asks the resolver") {
