@@ -71,7 +71,11 @@ static void advise_on_certificate(const RouteReport& route, Problem& problem) {
   problem.remedy = cause == kRateLimit ? Remedy::kWait : Remedy::kManual;
 }
 
-static Problem certificate_problem(const RouteReport& route) {
+bool has_valid_certificate(const RouteReport& route, WallTime now) {
+  return route.certificate != "internal" && parse_rfc3339(route.expires).value_or(WallTime{}) > now;
+}
+
+static Problem certificate_problem(const RouteReport& route, WallTime now) {
   Problem problem{
       .kind = ProblemKind::kRouteCertificate,
       .message = fmt::format("The host {} has no certificate yet, so HTTPS requests fail.", route.host),
@@ -82,14 +86,20 @@ static Problem certificate_problem(const RouteReport& route) {
   problem.message =
       fmt::format("The host {} lacks a current certificate from the source that its route requests: {}.",
                   route.host, route.certificate_error);
+  if (route.awaits_certificate) {
+    problem.fix =
+        "Wait. If this network has its own view of the zone, each order takes five minutes, and the CA then "
+        "tries anyway.";
+    return problem;
+  }
   advise_on_certificate(route, problem);
-  if (route.certificate != "imported") return problem;
+  if (!has_valid_certificate(route, now)) return problem;
   problem.message =
       fmt::format("The certificate of {} is valid until {}, and is not being renewed: {}.", route.host,
                   route.expires.substr(0, route.expires.find('T')), route.certificate_error);
-  if (route.certificate_error_cause != CertificateFailure::kUnknown &&
-      route.certificate_error_cause != CertificateFailure::kSettings)
-    return problem;
+  const bool may_lack_acme = route.certificate_error_cause == CertificateFailure::kUnknown ||
+                             route.certificate_error_cause == CertificateFailure::kSettings;
+  if (route.certificate != "imported" || !may_lack_acme) return problem;
   problem.fix =
       "Turn ACME on with `panal ingress acme`, make sure that the route uses it and that the CA can validate "
       "the "
@@ -142,7 +152,14 @@ static std::vector<const RouteReport*> list_checked_routes(const IngressReport& 
   return routes;
 }
 
-void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
+static std::string describe_working_route(const RouteReport& route) {
+  if (route.is_blocking)
+    return fmt::format("The route {} is closed: {}.", describe_site(route), kBlockingRouteMessage);
+  return fmt::format("The route {} leads to {} on {} of {} nodes.", describe_site(route), route.service,
+                     route.serving_nodes, route.expected_nodes);
+}
+
+void check_http_ingress(const IngressReport& ingress, WallTime now, DoctorReport& report) {
   std::set<std::string> failing_services;
   for (const Problem& problem : report.problems)
     if (problem.kind.has_check_of(ProblemKind::kServiceTasks)) failing_services.insert(problem.object);
@@ -166,10 +183,9 @@ void check_http_ingress(const IngressReport& ingress, DoctorReport& report) {
     const bool lacks_certificate =
         !route.certificate_error.empty() || (route.certificate == "pending" && route.error.empty());
     if (lacks_certificate && failed_hosts.insert(route.host).second)
-      report.problems.push_back(attribute_to_route(certificate_problem(route), route));
+      report.problems.push_back(attribute_to_route(certificate_problem(route, now), route));
     if (route.error.empty() && route.node.empty() && ingress.routes.size() <= kMaxRouteNotes)
-      report.notes.push_back(fmt::format("The route {} leads to {} on {} of {} nodes.", describe_site(route),
-                                         route.service, route.serving_nodes, route.expected_nodes));
+      report.notes.push_back(describe_working_route(route));
   }
   if (ingress.routes.size() > kMaxRouteNotes)
     report.notes.push_back(fmt::format("`panal ingress ls` lists the {} routes.", ingress.routes.size()));

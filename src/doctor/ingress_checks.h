@@ -6,8 +6,11 @@
 
 namespace panal {
 
+// Returns true if visitors accept the route's certificate, even if its renewal fails.
+bool has_valid_certificate(const RouteReport& route, WallTime now);
+
 // `report` must already have the problems of services, which can explain those of their routes.
 // Also adds a note for each route that works, or a single note if there are more than ten routes.
-void check_http_ingress(const IngressReport& ingress, DoctorReport& report);
+void check_http_ingress(const IngressReport& ingress, WallTime now, DoctorReport& report);
 
 }  // namespace panal

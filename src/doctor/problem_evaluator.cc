@@ -89,7 +89,7 @@ DoctorReport ProblemEvaluator::evaluate(const LeaderReports& reports, const Prob
   check_workloads(manager ? &manager->store() : nullptr, with_own_containers(reports.findings), report);
   if (manager) check_deployments(manager->store(), loop_.wall_now(), report);
   if (manager) check_projects(manager->store(), reports.findings, loop_.wall_now(), report);
-  check_http_ingress(reports.ingress, report);
+  check_http_ingress(reports.ingress, loop_.wall_now(), report);
   if (manager) check_floating_address(manager->store(), reports.findings, report);
   return report;
 }

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "base/text.h"
+#include "doctor/ingress_checks.h"
 
 namespace panal {
 
@@ -108,16 +109,15 @@ static SiteVerdict judge_site(const RouteReport& route, const IngressReport& ing
     return {workload.state == kStarting ? kStarting : kFailing,
             route.error + (workload.message.empty() ? "" : ": " + workload.message)};
   }
+  if (route.is_blocking) return {kStopped, kBlockingRouteMessage};
   if (route.serving_nodes < route.expected_nodes && !ingress.proxy_errors.empty())
     return {kFailing, fmt::format("{} of {} nodes serve it", route.serving_nodes, route.expected_nodes)};
   if (route.serving_nodes == 0) return {kStarting, "no node serves it yet"};
 
-  // Visitors accept an imported certificate until it expires, even if nothing renews it.
-  const bool is_accepted =
-      route.certificate == "imported" && parse_rfc3339(route.expires).value_or(WallTime{}) > now;
   const std::string certificate_error =
       route.certificate_error.empty() ? "" : "certificate: " + route.certificate_error;
-  if (!certificate_error.empty() && !is_accepted) return {kFailing, certificate_error};
+  if (!certificate_error.empty() && !has_valid_certificate(route, now))
+    return {route.awaits_certificate ? kStarting : kFailing, certificate_error};
   if (route.certificate == "pending") return {kStarting, "it has no certificate yet"};
 
   // A route without tasks and without an error only redirects.

@@ -73,6 +73,23 @@ TEST_CASE("status: a site follows from its route, its certificate and its worklo
     route.expires = "2030-03-04T05:06:07Z";
     CHECK(state() == "working");
   }
+  SUBCASE("a failed renewal matters only without a valid certificate") {
+    route.certificate_error = "the CA could not validate the host";
+    route.expires = "2030-03-04T05:06:07Z";
+    for (const char* source : {"acme", "secret"}) {
+      route.certificate = source;
+      CHECK(state() == "working");
+    }
+    route.certificate = "internal";
+    CHECK(state() == "failing");
+    route.awaits_certificate = true;
+    CHECK(state() == "starting");
+  }
+  SUBCASE("a route that only returns 503") {
+    route.tasks = 0;
+    route.is_blocking = true;
+    CHECK(state() == "stopped");
+  }
   SUBCASE("no leader") {
     ingress.knows_proxies = false;
     CHECK(state() == "unknown");

@@ -34,6 +34,10 @@ struct RouteReport {
   std::map<std::string, std::vector<std::string>> guards = {};
   // Only in a preview: the network on which the proxy reaches its servers.
   std::string network_id = {};
+  // Only in a preview: the subnets of each allowlist and ClientIP rule that checks the peer's address.
+  std::vector<std::vector<std::string>> peer_lists = {};
+  // It has no servers and no redirect on purpose, as the router of Traefik's dashboard, and so returns 503.
+  bool is_blocking = false;
   uint16_t port = 0;  // of a further entry point of Traefik; 0 for ports 80 and 443
   bool is_tcp = false;
   bool is_rejected = false;      // IngressReport::rejected_routes has the error. Not in the JSON.
@@ -42,8 +46,11 @@ struct RouteReport {
   // Neither are these.
   bool is_stopped = false;          // A person has stopped or paused its workload, or scaled it to 0.
   bool avoids_closed_port = false;  // Its workload has a closed port, but this route uses an open one.
+  bool awaits_certificate = false;  // `certificate_error` describes a wait, and no failure.
   std::string node = {};            // the name of the node, in IngressReport::remote_routes
 };
+
+constexpr const char* kBlockingRouteMessage = "it has no servers, and returns 503";
 
 // Returns text such as "example.org/api" or "example.org:444", or the label of a route without a host.
 inline std::string describe_site(const RouteReport& route) {
@@ -73,6 +80,10 @@ struct IngressReport {
   std::vector<RejectedRoute> rejected_routes;
   std::vector<RouteReport> remote_routes = {};  // the failing ones of other nodes' standalone containers
   bool knows_proxies = true;  // false if the leader has not said which nodes serve the routes
+  // Only in a preview. The gateways are those that the proxy's network has or would get
+  // now, with IPv4 first.
+  std::vector<std::string> proxy_gateways = {};
+  bool has_default_certificate = false;
 };
 
 template <class A>
@@ -93,6 +104,8 @@ void fields(A& a, RouteReport& route) {
   a.opt("Restrictions", route.restrictions);
   a.opt("Guards", route.guards);
   a.opt("NetworkID", route.network_id);
+  a.opt("PeerLists", route.peer_lists);
+  a.opt("Blocking", route.is_blocking);
   a.opt("Port", route.port);
   a.opt("TCP", route.is_tcp);
 }
@@ -106,6 +119,8 @@ void fields(A& a, IngressReport& report) {
   a("Routes", report.routes);
   a("ProxyErrors", report.proxy_errors);
   a("Notes", report.notes);
+  a.opt("ProxyGateways", report.proxy_gateways);
+  a.opt("DefaultCertificate", report.has_default_certificate);
 }
 
 }  // namespace panal

@@ -189,10 +189,11 @@ Task<Result<>> NodeIngress::reconcile() {
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
   const IngressSettings& settings = deps_.certificates.settings();
-  proxy_.config().set_desired({routes_.backends(), routes_.certificates(), settings.trusted_ranges,
-                               settings.proxy_protocol_ranges, settings.access_log,
-                               trusted_ranges_by_port(routes_.routes(), settings),
-                               clients_by_port(deps_.networks, routes_.settings())});
+  proxy_.config().set_desired(
+      {routes_.backends(), routes_.certificates(), settings.trusted_ranges, settings.proxy_protocol_ranges,
+       settings.access_log, trusted_ranges_by_port(routes_.routes(), settings),
+       clients_by_port(deps_.networks, routes_.settings()), serves_default_certificate(routes_.settings()),
+       routes_.hosts_with_tls_options()});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();

@@ -89,6 +89,9 @@ void NodeRoutes::update() {
     backends_ = resolve_routes(sources_, settings_);
     route_count_ = backends_.size();
     std::ranges::move(auth_backends(backends_), std::back_inserter(backends_));
+    hosts_with_tls_options_.clear();
+    if (serves_default_certificate(settings_))
+      hosts_with_tls_options_ = panal::hosts_with_tls_options(sources_, settings_);
     update_digests();
   }
 
@@ -143,7 +146,7 @@ void NodeRoutes::update_certificates() {
 
   std::vector<CertificateRequest> requests;
   std::vector<ServedCertificate> shared;
-  for (const auto& [host, tls] : tls_requests(local_routes)) {
+  for (const auto& [host, tls] : proxy_tls_requests(local_routes, settings_)) {
     if (const auto found = std::ranges::equal_range(certificates_, host, {}, &ServedCertificate::host)) {
       shared.push_back(found.front());
       continue;

@@ -38,6 +38,7 @@ class NodeRoutes {
   const std::vector<uint32_t>& digests() const { return digests_; }
   // Those from which routes() are derived.
   const IngressSettings& settings() const { return settings_; }
+  const std::set<std::string>& hosts_with_tls_options() const { return hosts_with_tls_options_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
   const UpstreamNames& upstream_names() const { return upstream_names_; }
   RoutedPorts& ports() { return ports_; }
@@ -90,6 +91,7 @@ class NodeRoutes {
   std::vector<HttpRoute> backends_;
   size_t route_count_ = 0;
   std::vector<uint32_t> digests_;
+  std::set<std::string> hosts_with_tls_options_;  // Empty without a default certificate.
   std::set<std::string> local_source_ids_, running_source_ids_,
       wanted_source_ids_;  // Of standalone containers.
   RouteEndpoints endpoints_;

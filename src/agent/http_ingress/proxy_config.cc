@@ -120,7 +120,9 @@ HaproxyOptions ProxyConfig::options(const std::string& dir) const {
           .proxy_protocol_ranges = desired_->proxy_protocol_ranges,
           .writes_access_log = desired_->writes_access_log,
           .trusted_ranges_by_port = desired_->trusted_ranges_by_port,
-          .clients_by_port = desired_->clients_by_port};
+          .clients_by_port = desired_->clients_by_port,
+          .uses_default_certificate = desired_->uses_default_certificate,
+          .hosts_with_tls_options = desired_->hosts_with_tls_options};
 }
 
 // Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also

@@ -19,6 +19,8 @@ class ProxyConfig {
     bool writes_access_log = false;
     std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port = {};  // See HaproxyOptions.
     std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
+    bool uses_default_certificate = false;
+    std::set<std::string> hosts_with_tls_options = {};
     bool operator==(const Desired&) const = default;
   };
   ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}

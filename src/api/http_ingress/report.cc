@@ -14,6 +14,7 @@
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/verdict/findings.h"
 
@@ -247,6 +248,24 @@ static Result<> mark_routes_to_host(ApiDeps& deps, std::span<HttpRoute> routes) 
   return {};
 }
 
+// Returns the gateways of the proxy's network, or those that it would get if the proxy started now.
+static std::vector<std::string> find_proxy_gateways(ApiDeps& deps) {
+  std::vector<std::string> gateways;
+  if (const auto bridge = deps.networks.find(kProxyBridge)) {
+    for (const IpamPool& pool : (*bridge)->pools) gateways.push_back(pool.gateway);
+  } else {
+    std::vector<SubnetPool> pools;
+    for (const auto& [base, size] : deps.system_info.address_pools)
+      if (const auto subnet = parse_subnet(base)) pools.push_back({*subnet, size});
+    const SubnetAllocator allocator(deps.entropy, deps.networks.kernel(), deps.networks.registry(),
+                                    pools.empty() ? default_subnet_pools() : pools);
+    for (const bool ipv6 : {false, true})
+      if (const auto pool = allocator.choose_subnet({}, ipv6)) gateways.push_back(pool->gateway);
+  }
+  std::ranges::stable_sort(gateways, {}, [](const std::string& address) { return is_ipv6_address(address); });
+  return gateways;
+}
+
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
@@ -265,7 +284,10 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   if (const ManagerPtr manager = deps.swarm.manager(); manager && manager->store().nodes.size() > 1)
     for (HttpRoute& route : routes) warn_of_local_upstreams(deps, settings, route);
   CO_TRYV(mark_routes_to_host(deps, routes));
-  co_return co_await call.reply(200, encode_json(preview_routes(routes)));
+  IngressReport preview = preview_routes(routes);
+  preview.proxy_gateways = find_proxy_gateways(deps);
+  preview.has_default_certificate = serves_default_certificate(settings);
+  co_return co_await call.reply(200, encode_json(preview));
 }
 
 void add_ingress_report_routes(Api& api) {

@@ -145,7 +145,8 @@ static CertificateSource source_of(RouteTls tls) {
 std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
   if (!requests_) {
     requests_.emplace();
-    for (const auto& [host, tls] : tls_requests(resolve_routes(route_sources(store()), settings())))
+    const std::vector<HttpRoute> routes = resolve_routes(route_sources(store()), settings());
+    for (const auto& [host, tls] : proxy_tls_requests(routes, settings()))
       requests_->push_back({.host = host,
                             .source = source_of(tls.source),
                             .secret = tls.secret,

@@ -10,6 +10,7 @@
 #include "swarm/http_ingress/haproxy_routing.h"
 #include "swarm/http_ingress/haproxy_text.h"
 #include "swarm/http_ingress/route_limits.h"
+#include "swarm/http_ingress/route_regex.h"
 #include "swarm/http_ingress/values.h"
 
 // The frontend sets these variables for each request:
@@ -153,10 +154,28 @@ listen relay
                      options.https_port);
 }
 
-static std::string tls_bind_options(const HaproxyOptions& options,
-                                    std::string_view alpn = "alpn h2,http/1.1 ") {
-  return fmt::format("ssl strict-sni {}crt-list {}/{}", alpn, haproxy_word(options.directory),
-                     kHaproxyCertificateList);
+static std::string certificate_list_option(const HaproxyOptions& options) {
+  return fmt::format("crt-list {}/{}", haproxy_word(options.directory), kHaproxyCertificateList);
+}
+
+// Without strict-sni, HAProxy serves the first certificate of the list for an unknown name.
+static std::string tls_bind_options(const HaproxyOptions& options) {
+  return fmt::format("ssl {}alpn h2,http/1.1 {}", options.uses_default_certificate ? "" : "strict-sni ",
+                     certificate_list_option(options));
+}
+
+// Traefik serves a host with named TLS options only after a handshake with those options.
+static std::string render_handshake_check(const HaproxyOptions& options) {
+  if (!options.uses_default_certificate || options.hosts_with_tls_options.empty()) return "";
+  HaproxyLines lines;
+  for (const std::string& host : options.hosts_with_tls_options)
+    lines.add("acl has_tls_options var(txn.host) " +
+              (host.starts_with('*')
+                   ? "-m reg " + haproxy_word("^[^.]+" + regex_literal(host.substr(1)) + "$")
+                   : "-m str -- " + haproxy_word(host)));
+  lines.add(fmt::format("http-request deny deny_status 421 if {{ ssl_f_s_dn(CN) -m str {} }} has_tls_options",
+                        kDefaultCertificateHost));
+  return lines.text();
 }
 
 static std::string render_binds(const HaproxyOptions& options) {
@@ -328,7 +347,8 @@ class FrontendWriter {
     }
     if (!working) return "";
     const bool terminates_tls = working->tls != RouteTls::kOff;
-    std::string out = tcp_listener(port, terminates_tls ? tls_bind_options(options_, /*alpn=*/"") : "");
+    std::string out =
+        tcp_listener(port, terminates_tls ? "ssl strict-sni " + certificate_list_option(options_) : "");
     if (working->serves_https && !terminates_tls)
       out +=
           "  tcp-request inspect-delay 15s\n  tcp-request content reject unless { req.ssl_hello_type 1 }\n";
@@ -375,6 +395,7 @@ class FrontendWriter {
 
     const std::string directory = haproxy_word(options_.directory);
     std::string lookup = render_site_lookup(maps, rules, directory + "/" + prefix) +
+                         render_handshake_check(options_) +
                          (answers_acme_ ? render_acme_response(directory) : "") +
                          render_path_routing(maps, rules, directory + "/" + prefix);
     // On a further port, the connection selects the router, and X-Forwarded-Proto affects only its
@@ -416,13 +437,16 @@ std::string certificate_list_entry(const std::string& host, const HaproxyOptions
 std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> routes,
                                                   const RouteServers& servers,
                                                   std::span<const ServedCertificate> certificates,
-                                                  const HaproxyOptions& options) {
+                                                  HaproxyOptions options) {
+  options.uses_default_certificate &=
+      std::ranges::count(certificates, kDefaultCertificateHost, &ServedCertificate::host) > 0;
   std::string certificate_list;
   std::map<std::string, std::string> thumbprints;
   for (const ServedCertificate& certificate : certificates) {
     // The host and the thumbprint are written without escaping, so any unexpected character excludes them.
     if (!is_plain_host(certificate.host)) continue;
-    certificate_list += certificate_list_entry(certificate.host, options) + "\n";
+    certificate_list.insert(certificate.host == kDefaultCertificateHost ? 0 : certificate_list.size(),
+                            certificate_list_entry(certificate.host, options) + "\n");
     if (!certificate.acme_thumbprint.empty() && is_alphanumeric_or(certificate.acme_thumbprint, "-_"))
       thumbprints[certificate.host] = certificate.acme_thumbprint;
   }

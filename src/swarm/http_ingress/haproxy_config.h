@@ -2,6 +2,7 @@
 // cannot become syntax. The cost of routing a request grows only with the number of Traefik rules that have
 // conditions. This code does no I/O.
 #pragma once
+#include <set>
 #include <span>
 
 #include "model/certificates.h"
@@ -20,6 +21,9 @@ constexpr const char* kZonesMap = "zones.map";
 // Maps each host to the ACME account key's thumbprint, for its HTTP-01 challenge.
 constexpr const char* kThumbprintsMap = "thumbprints.map";
 
+// The host of the default certificate, which is the proxy's name on its networks.
+constexpr const char* kDefaultCertificateHost = "panal-ingress";
+
 // The names of the sections that listen on a further port start with this.
 constexpr const char* kFurtherPortPrefix = "port-";
 
@@ -37,6 +41,10 @@ struct HaproxyOptions {
   std::map<uint16_t, std::vector<std::string>> trusted_ranges_by_port = {};
   // The only subnets from which each private port accepts connections.
   std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
+  // A handshake without a known name gets the certificate of kDefaultCertificateHost, once that exists.
+  bool uses_default_certificate = false;
+  // As in Traefik, these hosts respond with 421 on such a connection.
+  std::set<std::string> hosts_with_tls_options = {};
 };
 
 struct RouteServer {
@@ -51,12 +59,12 @@ using RouteServers = std::map<std::string, std::vector<RouteServer>>;  // by rou
 // Returns the contents of the configuration, its maps and the certificate list, by file name. Each route has
 // one backend, which is named after its ID. The caller writes each PEM to its certificate_file_name().
 //
-// `servers` only adds `server` lines to kHaproxyConfigFile. Of `certificates`, only the thumbprints affect
-// other files than kHaproxyCertificateList.
+// `servers` only adds `server` lines to kHaproxyConfigFile. Of `certificates`, only the thumbprints and the
+// presence of the default one affect other files than kHaproxyCertificateList.
 std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> routes,
                                                   const RouteServers& servers,
                                                   std::span<const ServedCertificate> certificates,
-                                                  const HaproxyOptions& options);
+                                                  HaproxyOptions options);
 
 // Returns what follows the name in a `server` line or an `add server` command.
 std::string server_arguments(const RouteServer& server);

@@ -21,6 +21,8 @@
 namespace panal {
 
 static constexpr size_t kMaxProxyErrors = 100;
+// Most providers publish a record sooner.
+static constexpr Duration kLongDnsWait = 30s;
 
 // Sets the entry's certificate source, expiry and error. `host` is null if it has no stored state yet. The
 // source is "pending" until the host has a certificate.
@@ -36,6 +38,33 @@ static void describe_certificate(const HostCertificate* host, WallTime now, Rout
   if (served.not_after < now && entry.certificate_error.empty()) entry.certificate_error = "it has expired";
 }
 
+// Orders run one at a time, so a host that lacks its ACME certificate also waits for another host's record.
+static void describe_dns_wait(const HostCertificate& host,
+                              const std::map<std::string, HostCertificate>& certificates, WallTime now,
+                              RouteReport& entry) {
+  const bool lacks_acme =
+      host.source == CertificateSource::kAcme && served_source(host) == CertificateSource::kInternal;
+  if (!lacks_acme || !entry.certificate_error.empty()) return;
+  for (const auto& [name, other] : certificates) {
+    const std::optional<AcmeOrder>& order = other.acme.order;
+    if (!order || order->is_over || order->dns_name.empty() || now - order->started < kLongDnsWait) continue;
+    entry.certificate_error = fmt::format(
+        "{} for the name servers to return the record {}",
+        name == host.meta.id ? "its order waits" : "its order is behind one that waits", order->dns_name);
+    entry.certificate_error_cause = CertificateFailure::kDnsChallenge;
+    entry.awaits_certificate = true;
+    return;
+  }
+}
+
+static bool is_blocking_route(const HttpRoute& route) {
+  if (route.has_servers || !route.error.empty()) return false;
+  const bool redirects_http =
+      route.plain_http == PlainHttp::kServe && has_step<middleware::RedirectToHttps>(route);
+  return !redirects_http && !has_step<middleware::RedirectToHost>(route) &&
+         !has_step<middleware::RedirectRegex>(route);
+}
+
 void add_route_reports(const HttpRoute& route, RouteReport common,
                        const std::map<std::string, HostCertificate>& certificates, WallTime now,
                        IngressReport& report) {
@@ -44,6 +73,7 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   common.certificate = "off";
   common.port = route.entry_port;
   common.is_tcp = route.is_tcp;
+  common.is_blocking = is_blocking_route(route);
   if (!route.error.empty()) {
     common.error = route.error;
     common.caused_by.clear();
@@ -71,6 +101,7 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
     if (route.tls == RouteTls::kOff || name.empty() || is_address_host(name)) continue;
     const auto certificate = certificates.find(name);
     describe_certificate(certificate == certificates.end() ? nullptr : &certificate->second, now, entry);
+    if (certificate != certificates.end()) describe_dns_wait(certificate->second, certificates, now, entry);
   }
 }
 
@@ -133,12 +164,30 @@ static void add_guards(const HttpRoute& route, std::span<RouteReport> entries) {
   }
 }
 
+// `entries` are those of the route's matches.
+static void add_peer_lists(const HttpRoute& route, std::span<RouteReport> entries) {
+  for (size_t i = 0; i < route.matches.size(); ++i) {
+    std::vector<std::vector<std::string>>& lists = entries[i].peer_lists;
+    for (const Middleware& step : route.middlewares)
+      if (const auto* list = std::get_if<middleware::AllowList>(&step); list && list->depth == 0)
+        lists.push_back(list->subnets);
+    // A rule with alternatives has one match for each, and they form one list.
+    std::vector<std::string> peers;
+    for (const RouteMatch& match : route.matches)
+      for (const RouteCondition& condition : match.conditions)
+        if (condition.kind == RouteCondition::Kind::kPeer && match.host == route.matches[i].host)
+          peers.push_back(condition.value);
+    if (!peers.empty()) lists.push_back(std::move(peers));
+  }
+}
+
 IngressReport preview_routes(std::span<const HttpRoute> routes) {
   IngressReport report;
   for (const HttpRoute& route : routes) {
     const size_t first = report.routes.size();
     add_route_reports(route, {.tasks = 1}, {}, {}, report);
     add_guards(route, std::span(report.routes).subspan(first));
+    add_peer_lists(route, std::span(report.routes).subspan(first));
     for (RouteReport& entry : std::span(report.routes).subspan(first)) {
       entry.tasks = 0;
       entry.network_id = route.network_id;

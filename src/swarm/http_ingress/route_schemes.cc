@@ -3,7 +3,9 @@
 #include <functional>
 #include <set>
 
+#include "swarm/http_ingress/haproxy_config.h"
 #include "swarm/http_ingress/panal_labels.h"
+#include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/values.h"
 
 namespace panal {
@@ -27,6 +29,14 @@ std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes
       request(certificate_name(route, match.host), route.tls, route.has_explicit_tls, route.tls_secret);
     for (const auto& [name, tls] : route.pattern_certificates) request(name, tls, /*is_explicit=*/false, "");
   }
+  return requests;
+}
+
+std::map<std::string, TlsRequest> proxy_tls_requests(std::span<const HttpRoute> routes,
+                                                     const IngressSettings& settings) {
+  std::map<std::string, TlsRequest> requests = tls_requests(routes);
+  if (serves_default_certificate(settings) && std::ranges::any_of(routes, &HttpRoute::serves_https))
+    requests.try_emplace(kDefaultCertificateHost);
   return requests;
 }
 

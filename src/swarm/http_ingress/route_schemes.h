@@ -19,6 +19,9 @@ struct TlsRequest {
 // Returns the certificate that each host needs. If its routes differ, an explicit choice wins over a
 // default. Routes with an error count, too, so that they can send their 503.
 std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes);
+// Like tls_requests(), and with the proxy's default certificate if it needs one.
+std::map<std::string, TlsRequest> proxy_tls_requests(std::span<const HttpRoute> routes,
+                                                     const IngressSettings& settings);
 
 // As in Traefik, a wildcard that any router, entry point or the default store names serves all routers.
 void share_wildcards(std::vector<HttpRoute>& routes, const IngressSettings& settings);

@@ -243,6 +243,21 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   return routes;
 }
 
+std::set<std::string> hosts_with_tls_options(std::span<const RouteSource> sources,
+                                             const IngressSettings& settings) {
+  const TraefikInstance instance(settings.traefik_options);
+  std::map<std::string, std::set<std::string>> by_host;
+  add_tls_options_by_host(group_traefik_labels(instance.own_source().labels), instance, by_host);
+  for (const RouteSource& source : sources)
+    if (is_traefik_enabled(source.labels, settings, provider_of(source)))
+      add_tls_options_by_host(group_traefik_labels(source.labels), instance, by_host);
+  std::set<std::string> hosts;
+  // If the routers of a host disagree, Traefik uses the default options.
+  for (const auto& [host, names] : by_host)
+    if (names.size() == 1 && !names.contains("default")) hosts.insert(host);
+  return hosts;
+}
+
 // ---- Checking a write
 
 // Returns false if no label of `other` contains a host of `routes`, so that `other` need not be parsed.

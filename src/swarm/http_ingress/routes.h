@@ -4,6 +4,7 @@
 //
 // A router is a route in Traefik's labels.
 #pragma once
+#include <set>
 #include <span>
 
 #include "base/result.h"
@@ -23,6 +24,10 @@ std::map<std::string, std::string> routing_labels(const std::map<std::string, st
 // one of its hosts and paths. That can happen after a rollback, or when Traefik's labels are turned on.
 // Routes of the source kTraefikSource follow if the settings have routers of their own.
 std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, const IngressSettings& settings);
+
+// Returns the hosts for which Traefik used other TLS options than the default ones.
+std::set<std::string> hosts_with_tls_options(std::span<const RouteSource> sources,
+                                             const IngressSettings& settings);
 
 // The findings about a source that a user is about to write.
 struct RouteReview {

@@ -77,6 +77,14 @@ bool has_stored_sites(const IngressSettings& settings) {
          });
 }
 
+bool serves_default_certificate(const IngressSettings& settings) {
+  const TraefikOptions& options = settings.traefik_options;
+  if (!settings.traefik_labels || served_entry_points(options).empty()) return false;
+  if (read_traefik_facts(options).is_incomplete) return false;  // Only Traefik's files have TLS options.
+  const std::string strict = traefik_option(options, "tls.options.default.snistrict");
+  return strict.empty() || !parse_bool(strict).value_or(true);
+}
+
 std::vector<std::string> trusted_ranges_on(uint16_t port, const IngressSettings& settings) {
   std::vector<std::string> ranges = settings.trusted_ranges;
   if (ranges.empty() || !settings.traefik_labels) return ranges;

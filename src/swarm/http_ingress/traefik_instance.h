@@ -54,6 +54,8 @@ class TraefikInstance {
 
 // Returns true if the options have routers that are served even if nothing has Traefik's labels.
 bool has_stored_sites(const IngressSettings& settings);
+// Returns true if Traefik is known to have completed a TLS handshake without a name or with an unknown one.
+bool serves_default_certificate(const IngressSettings& settings);
 // Returns the trusted ranges without those that only the entry points of other ports list.
 std::vector<std::string> trusted_ranges_on(uint16_t port, const IngressSettings& settings);
 

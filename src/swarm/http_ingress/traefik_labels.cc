@@ -9,7 +9,7 @@
 
 namespace panal {
 
-static constexpr std::string_view kTraefikPrefix = "traefik.";
+static constexpr std::string_view kTraefikPrefix = "traefik.", kTraefikServicesPrefix = "http.services.";
 static constexpr size_t kMaxTraefikNameBytes = 128;
 
 std::string provider_section(TraefikProvider provider) {
@@ -67,7 +67,11 @@ static bool add_to_group(const std::string& key, const std::string& value, std::
   const size_t dot = key.find('.', prefix.size());
   if (!key.starts_with(prefix) || dot == std::string::npos) return false;
   const std::string name = key.substr(prefix.size(), dot - prefix.size());
-  if (name.empty() || name.size() > kMaxTraefikNameBytes || !is_alphanumeric_or(name, "-_")) return false;
+  // Guides give "api@internal" a port, because Traefik ignores a swarm service that has none.
+  const bool is_internal = prefix == kTraefikServicesPrefix && name.ends_with("@internal");
+  if (name.empty() || name.size() > kMaxTraefikNameBytes ||
+      !is_alphanumeric_or(is_internal ? name.substr(0, name.rfind('@')) : name, "-_"))
+    return false;
   return group[name].emplace(key.substr(dot + 1), value).second;
 }
 
@@ -113,7 +117,7 @@ TraefikLabels group_traefik_labels(const std::map<std::string, std::string>& lab
             " may select a private Traefik instance: remove it, and add an ipallowlist to keep the "
             "site private";
     } else if (!std::ranges::count(kHints, key) && !add_to_group(key, value, "http.routers.", out.routers) &&
-               !add_to_group(key, value, "http.services.", out.services) &&
+               !add_to_group(key, value, kTraefikServicesPrefix, out.services) &&
                !add_to_group(key, value, "http.middlewares.", out.middlewares)) {
       add_misnamed_router(key, value, out);
       const bool is_read =

@@ -100,10 +100,14 @@ static Result<std::vector<RouterEntry>> take_router_entries(TraefikOptions& rout
   return entries;
 }
 
+static std::string tls_options_name(const std::string& reference) {
+  return reference.empty() ? "default" : lower(reference.substr(0, reference.find('@')));
+}
+
 // Traefik's TLS options may require client certificates, which the proxy cannot.
 static Result<> check_tls_options(const std::string& reference, const TraefikInstance& instance,
                                   HttpRoute& route) {
-  const std::string name = reference.empty() ? "default" : lower(reference.substr(0, reference.find('@')));
+  const std::string name = tls_options_name(reference);
   TraefikOptions options = traefik_options_below(instance.options(), "tls.options." + name + ".");
   if (options.empty() && name != "default" && !instance.options().contains("tls.options." + name))
     return fail(Code::kInvalid, "no imported file defines tls.options " + quote_label_text(reference));
@@ -264,6 +268,20 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
     route.serves_https = !route.has_explicit_tls && is_protected(route);
   }
   return routers;
+}
+
+void add_tls_options_by_host(const TraefikLabels& labels, const TraefikInstance& instance,
+                             std::map<std::string, std::set<std::string>>& by_host) {
+  for (auto [name, router] : labels.routers) {
+    ParsedRouter parsed;
+    (void)take_router_rule(router, instance, parsed);  // It sets the matches even if it fails.
+    const auto entries = take_router_entries(router, instance, parsed.route.warnings);
+    if (!entries) continue;
+    for (const RouterEntry& entry : *entries)
+      for (const RouteMatch& match : parsed.route.matches)
+        if (entry.serves_https && !match.host.empty())
+          by_host[match.host].insert(tls_options_name(traefik_option(entry.tls, "tls.options")));
+  }
 }
 
 // ---- Failed routers

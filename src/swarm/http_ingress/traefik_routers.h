@@ -20,4 +20,8 @@ Result<> apply_router_tls(TraefikOptions tls, const TraefikContext& context, Htt
 std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const TraefikLabels& labels,
                                             const TraefikContext& context);
 
+// Adds the names of the TLS options that the routers have for each of their hosts.
+void add_tls_options_by_host(const TraefikLabels& labels, const TraefikInstance& instance,
+                             std::map<std::string, std::set<std::string>>& by_host);
+
 }  // namespace panal

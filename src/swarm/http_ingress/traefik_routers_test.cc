@@ -3,7 +3,9 @@
 #include "base/text.h"
 #include "model/traefik_templates.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/haproxy_config.h"
 #include "swarm/http_ingress/proxy_ports.h"
+#include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/route_maps.h"
 #include "swarm/http_ingress/route_rules.h"
 #include "swarm/http_ingress/routes.h"
@@ -216,6 +218,87 @@ TEST_CASE("traefik options: the labels of Traefik's own service outlive it") {
     sources.pop_back();
   }
   CHECK(resolve_routes({}, known_traefik(stored)).empty());
+}
+
+TEST_CASE("traefik options: a port for api@internal closes no router, and exposes no server") {
+  const TraefikOptions own = {{"services.api@internal.loadbalancer.server.port", "9999"},
+                              {"middlewares.up.redirectscheme.scheme", "https"},
+                              {"routers.all.rule", "HostRegexp(`{any:.+}`)"},
+                              {"routers.all.entrypoints", "web"},
+                              {"routers.all.middlewares", "up"},
+                              {"routers.all.service", "noop@internal"},
+                              {"routers.dashboard.rule", "Host(`traefik.a.org`)"}};
+  const std::array sources = {service_with("proxy", own)};
+  const auto routes = resolve_routes(sources, known_traefik());
+  REQUIRE(routes.size() == 2);
+  CHECK(routes[0].error == "");
+  CHECK(routes[1].error.contains("a part of Traefik itself"));
+  CHECK(!first_route({{"services.nas@file.loadbalancer.server.port", "80"}}, known_traefik()).error.empty());
+}
+
+TEST_CASE("traefik options: a route without servers blocks unless it redirects") {
+  const auto is_blocking = [](TraefikOptions router) {
+    router.insert({{"traefik.http.routers.own.rule", "Host(`traefik.a.org`)"},
+                   {"traefik.http.routers.own.service", "api@internal"},
+                   {"traefik.http.middlewares.up.redirectscheme.scheme", "https"}});
+    const auto routes = resolve_routes(std::array{service_with("s", {})}, known_traefik(router));
+    return preview_routes(routes).routes.at(0).is_blocking;
+  };
+  CHECK(is_blocking({}));
+  CHECK(is_blocking(
+      {{"traefik.http.routers.own.middlewares", "up"}, {"traefik.http.routers.own.tls", "true"}}));
+  CHECK(!is_blocking(
+      {{"traefik.http.routers.own.middlewares", "up"}, {"traefik.http.routers.own.entrypoints", "web"}}));
+}
+
+TEST_CASE("traefik options: a preview has each list that checks the peer") {
+  const HttpRoute route = first_route(
+      {{"routers.r.rule", "Host(`a.org`) && (ClientIP(`10.1.0.0/16`) || ClientIP(`10.2.0.0/16`))"},
+       {"routers.r.middlewares", "lan,far"},
+       {"middlewares.lan.ipallowlist.sourcerange", "172.18.0.0/16"},
+       {"middlewares.far.ipallowlist.sourcerange", "192.0.2.0/24"},
+       {"middlewares.far.ipallowlist.ipstrategy.depth", "1"}},
+      known_traefik());
+  const std::vector<std::vector<std::string>> lists = {{"172.18.0.0/16"}, {"10.1.0.0/16", "10.2.0.0/16"}};
+  CHECK(preview_routes(std::array{route}).routes.at(0).peer_lists == lists);
+}
+
+TEST_CASE("traefik options: the proxy has a default certificate only if Traefik is known to have had one") {
+  const auto has_default = [](const IngressSettings& settings) {
+    const std::array routes = {first_route({{"routers.r.tls", "true"}}, known_traefik())};
+    return proxy_tls_requests(routes, settings).contains(kDefaultCertificateHost);
+  };
+  CHECK(has_default(known_traefik()));
+  CHECK(has_default(known_traefik({{"tls.options.default.snistrict", "false"}})));
+  CHECK(has_default(known_traefik({{"tls.options.other.snistrict", "true"}})));
+  CHECK(!has_default(known_traefik({{"tls.options.default.snistrict", "true"}})));
+  CHECK(!has_default(known_traefik({{"tls.options.default.snistrict", "ture"}})));
+  CHECK(!has_default(known_traefik({{"incomplete", "true"}})));
+  CHECK(!has_default({.traefik_labels = true}));
+  CHECK(!has_default({.traefik_options = known_traefik().traefik_options}));
+}
+
+TEST_CASE("traefik options: no site's certificate ever becomes the default one") {
+  std::vector<ServedCertificate> certificates = {{.host = "a.org"}};
+  const auto render = [&] {
+    return render_haproxy({}, {}, certificates, {.uses_default_certificate = true});
+  };
+  CHECK(render().at(kHaproxyConfigFile).contains("strict-sni"));
+  certificates.push_back({.host = kDefaultCertificateHost});
+  CHECK(!render().at(kHaproxyConfigFile).contains("strict-sni"));
+  CHECK(render().at(kHaproxyCertificateList).starts_with("/panal-ingress.pem "));
+}
+
+TEST_CASE("traefik options: a host has the TLS options on which its routers agree") {
+  const IngressSettings settings = known_traefik(
+      {{"entrypoints.tls.http.tls.options", "modern@file"}, {"http.routers.nas.rule", "Host(`file.org`)"}});
+  const std::array sources = {service_with("s", {{"routers.a.rule", "Host(`entry.org`) || Host(`both.org`)"},
+                                                 {"routers.b.rule", "Host(`own.org`)"},
+                                                 {"routers.b.tls.options", "mtls@file"},
+                                                 {"routers.c.rule", "Host(`plain.org`) || Host(`both.org`)"},
+                                                 {"routers.c.tls", "true"}})};
+  CHECK(hosts_with_tls_options(sources, settings) ==
+        std::set<std::string>{"entry.org", "file.org", "own.org"});
 }
 
 TEST_CASE("traefik options: an earlier release gets no routers that it would serve without them") {

@@ -209,6 +209,7 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route) {
   std::string name = referenced_name(reference);
+  if (name.empty() && labels.services.size() == 1) name = labels.services.begin()->first;
   // "noop@internal" is Traefik's service without servers, for routers that only redirect.
   route.has_servers = name != "noop@internal";
   if (!route.has_servers) return {};
@@ -223,7 +224,6 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
   }
   if (name.empty() && labels.services.size() > 1)
     return fail(Code::kInvalid, "the labels define several services, so it must name one");
-  if (name.empty() && labels.services.size() == 1) name = labels.services.begin()->first;
   route.port = source.lowest_port;
   if (!name.empty())
     if (const auto applied = apply_named_service(name, source, labels, instance, route); !applied)
