@@ -1,6 +1,6 @@
 """Runs Traefik and the ingress on the same containers, sends both the same requests, and compares the responses.
 
-The ingress never serves a request that Traefik refuses. If the dry run calls every site the same, the responses are equal, apart from the
+The ingress never serves a request that Traefik refuses. If the dry run calls every site served, the responses are equal, apart from the
 documented differences in `is_documented`.
 """
 
@@ -14,10 +14,10 @@ import ssl
 import lab
 import net
 from generator import ODD_PATHS, Scenario, as_toml, text_of
-from ingress import entry_points, servers
+from ingress import entry_points, handshakes, servers
 from lab import until
 from programs import IMAGE, TRAEFIK, load_traefik
-from proxy_client import HTTP1, Reply, panal
+from proxy_client import HTTP1, PROXY, Client, Reply, make_certificate, panal
 from sso import sso_mount
 from tools import DEFAULT_SOCKET, write_files
 
@@ -98,7 +98,7 @@ class Comparison:
 
     def has_certificate(self, name):
         try:
-            return bool(self.send(PANAL_PORTS, name, (True, "GET", name, "/", {})))
+            return PROXY.encode() not in Client(self.host).certificate(name)  # Only the default certificate has that name.
         except (ssl.SSLError, ConnectionError):
             return False
 
@@ -176,6 +176,22 @@ class Comparison:
         finally:
             self.host.docker("rm", "-f", "traefik", "backend", "auth", "home")
 
+    def compare_handshakes(self) -> None:
+        config = os.path.join(self.host.scratch, "handshakes")
+        try:
+            self.run_container("app", {}, *handshakes.labels(), "echo")
+            for is_strict in (True, False):
+                write_files(config, {"dynamic.yml": handshakes.dynamic_file(is_strict)})
+                os.rename(make_certificate(config, "plain.test")[0], os.path.join(config, "site.pem"))
+                self.host.docker("rm", "-f", "traefik")
+                self.run_container("traefik", {}, f"-p{TRAEFIK_PORTS[1]}:443", f"-v{TRAEFIK}:/traefik:ro", f"-v{config}:/config",
+                                   "-v/run/docker.sock:/var/run/docker.sock", IMAGE, *handshakes.FLAGS)
+                handshakes.check_responses(self.host, TRAEFIK_PORTS[1], is_strict)
+                panal(self.host, "ingress", "traefik", "on", "--from", "traefik")
+                handshakes.check_responses(self.host, PANAL_PORTS[1], is_strict)
+        finally:
+            self.host.docker("rm", "-f", "traefik", "app")
+
     def compare_entry_points(self) -> None:
         """Lets the ingress take over Traefik's addresses and ports. It must come last, because it removes `sso`."""
         self.host.docker("rm", "-f", "sso").check()
@@ -194,4 +210,4 @@ class Comparison:
         lines = [str(request), *(f"{name}: {traefik.get(name)} from Traefik, {ours.get(name)} from Panal" for name in changed)]
         for options in (scenario.static, scenario.dynamic, scenario.own_labels, *scenario.apps.values()):
             lines += [f"  {key}={text_of(value)}" for key, value in options.items()]
-        return "\n  ".join(lines + [str(site) for site in sites if site["Result"] != "same"])
+        return "\n  ".join(lines + [str(site) for site in sites if site["Status"] != "served"])

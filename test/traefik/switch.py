@@ -114,7 +114,7 @@ def switch_under_load():
         with visitors.running():
             visitors.wait_for_rounds()
             sites = [line.split() for line in panal(manager, *dry_run).splitlines() if "example.org" in line]
-            assert sites == [[SHOP, "proxy_shop", "same"], [WIKI, "proxy_wiki", "same"]], sites
+            assert sites == [[SHOP, "proxy_shop", "served"], [WIKI, "proxy_wiki", "served"]], sites
             panal(manager, *switch_on)
             visitors.wait_for_rounds()
             panal(manager, *stop_traefik)

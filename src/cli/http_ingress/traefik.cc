@@ -35,7 +35,7 @@ constexpr const char* kTraefikSwitches[] = {"providers.docker", "providers.swarm
 
 constexpr Flag kTraefikFlags[] = {
     {"dry-run", 0, FlagType::kBool,
-     "List each site and whether it would behave as it does today, and change nothing"},
+     "List whether each site would be served and what to check in the setup, and change nothing"},
     {"file", 0, FlagType::kStringList,
      "Also import a local file of Traefik: a YAML or TOML configuration, or acme.json"},
     {"format", 0, FlagType::kString,
@@ -301,6 +301,23 @@ Result<> store_traefik_import(const Session& session, const TraefikImport& impor
   return {};
 }
 
+// The checklist comes last, and has each loss that may affect a site.
+void print_setup_report(const TraefikImport& imported, std::span<const ChecklistItem> checklist) {
+  std::vector<std::string> items;
+  for (const TraefikLoss& loss : imported.losses) {
+    std::string line = fmt::format("Lost: {}: {}.", loss.subject, loss.advice);
+    if (loss.effect == TraefikLoss::Effect::kNone)
+      print_error(problem_line(line));
+    else
+      items.push_back(std::move(line));
+  }
+  for (const std::string& note : imported.notes) print_error(problem_line(note));
+  for (const ChecklistItem& item : checklist)
+    items.insert(item.loss.empty() ? items.end() : items.begin(), item.topic + ": " + item.text + ".");
+  if (!items.empty()) print_error("\nNo request was sent. Check the rest of the setup:");
+  for (const std::string& item : items) print_error("- " + problem_line(item));
+}
+
 Result<int> switch_to_ingress(Session& session, const IngressSettings& current, bool turns_on) {
   TRY(const client::LocalNodeInfo node, session.client.swarm().local_node());
   if (node.state == "active" && !node.is_manager)
@@ -324,6 +341,8 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   update.acme = acme_like_traefik(finder, current.acme, imported);
   IngressSettings settings = current;
   if (update.acme) settings.acme = acme_after_switch(current.acme, *update.acme);
+  settings.trusted_ranges = update.trusted_ranges.value_or(current.trusted_ranges);
+  settings.proxy_protocol_ranges = update.proxy_protocol_ranges.value_or(current.proxy_protocol_ranges);
   auto sites = compare_sites(finder, std::move(settings), baseline, imported);
   // A daemon before release 0.9.0 has only the switch.
   const bool is_older_daemon = !sites && sites.error().code == Code::kNotFound;
@@ -335,8 +354,8 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   if (session.args.get_bool("dry-run")) {
     const ListSpec list_spec{
         .go_type = "*ingress.siteContext",
-        .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"RESULT", "Result"}, {"REASON", "Reason"}},
-        .extra_columns = {{"LABEL", "Label"}}};
+        .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"STATUS", "Status"}, {"DETAILS", "Details"}},
+        .extra_columns = {{"LABEL", "Label"}, {"RESULT", "Result"}, {"REASON", "Reason"}}};
     TRYV(print_list(session, list_spec, sites->rows));
   } else if (imported.removes_protection && !imported.running_options.empty() && turns_on) {
     return fail(Code::kConflict,
@@ -360,9 +379,7 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   }
   if (!session.args.get_bool("dry-run")) std::puts(turns_on || current.traefik_labels ? "on" : "off");
   std::fflush(stdout);
-  for (const TraefikLoss& loss : imported.losses)
-    print_error(problem_line(fmt::format("Lost: {}: {}.", loss.subject, loss.advice)));
-  for (const std::string& note : imported.notes) print_error(problem_line(note));
+  print_setup_report(imported, sites ? sites->checklist : std::vector<ChecklistItem>{});
   return 0;
 }
 

@@ -1,11 +1,15 @@
 #include "cli/http_ingress/traefik_deployment.h"
 
+#include <net/if.h>
+#include <unistd.h>
+
 #include "base/json_path.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "cli/files/tar.h"
 #include "client/containers.h"
 #include "client/networks.h"
+#include "client/process.h"
 #include "client/swarm.h"
 #include "model/ingress_status.h"
 #include "model/loopback_ports.h"
@@ -172,6 +176,9 @@ Result<TraefikDeployment> TraefikFinder::describe(const std::string& name) const
                             .has_other_nodes = has_other_nodes_};
   if (workload->is_service) TRYV(describe_service(traefik));
   if (!traefik.container_id.empty()) TRYV(describe_container(traefik));
+  // A container that has only overlay networks reaches the host through this bridge.
+  if (traefik.bridges.empty() && !traefik.is_on_host_network)
+    TRYV(add_bridge("docker_gwbridge", {}, traefik));
   return traefik;
 }
 
@@ -188,6 +195,24 @@ Result<> TraefikFinder::add_endpoint(TraefikEndpoint endpoint, TraefikDeployment
     endpoint.subnets.push_back(string_at(range, {"Subnet"}));
   if (endpoint.network == "bridge") endpoint.names.clear();  // The default network has no DNS.
   traefik.endpoints.push_back(std::move(endpoint));
+  return {};
+}
+
+Result<> TraefikFinder::add_bridge(const std::string& network, std::vector<std::string> addresses,
+                                   TraefikDeployment& traefik) const {
+  const auto inspected = client_.networks().inspect_raw(network);
+  if (!inspected) return inspected.error().code == Code::kNotFound ? Result<>{} : fail(inspected.error());
+  if (string_at(*inspected, {"Driver"}) != "bridge" || bool_at(*inspected, {"Internal"})) return {};
+  TraefikBridge bridge{.interface = string_at(*inspected, {"Options", "com.docker.network.bridge.name"})};
+  if (bridge.interface.empty()) bridge.interface = "br-" + string_at(*inspected, {"Id"}).substr(0, 12);
+  for (const Json& range : array_at(*inspected, {"IPAM", "Config"})) {
+    bridge.gateways.push_back(string_at(range, {"Gateway"}));
+    bridge.addresses.push_back(string_at(range, {"Subnet"}));
+  }
+  std::erase(bridge.gateways, "");
+  std::erase(addresses, "");
+  if (!addresses.empty()) bridge.addresses = std::move(addresses);
+  traefik.bridges.push_back(std::move(bridge));
   return {};
 }
 
@@ -265,6 +290,10 @@ Result<> TraefikFinder::describe_networks(const Json& container, TraefikDeployme
     for (const char* family : {"IPv4Address", "IPv6Address"})
       if (std::string address = string_at(network.value(), {"IPAMConfig", family}); !address.empty())
         endpoint.fixed_addresses.push_back(std::move(address));
+    std::vector<std::string> addresses = endpoint.fixed_addresses;
+    for (const char* key : {"IPAddress", "GlobalIPv6Address"})
+      addresses.push_back(string_at(network.value(), {key}));
+    TRYV(add_bridge(endpoint.network, std::move(addresses), traefik));
     TRYV(add_endpoint(std::move(endpoint), traefik));
   }
   return {};
@@ -324,6 +353,30 @@ Result<std::vector<std::string>> TraefikFinder::list_files(const TraefikDeployme
   if (!files) return fail(wrap("failed to read " + directory + " from " + traefik.name, files.error()));
   for (const auto& [name, content] : *files) paths.push_back(target.substr(0, target.rfind('/') + 1) + name);
   return paths;
+}
+
+static Result<std::string> list_firewall_rules(std::vector<std::string> argv) {
+  const std::string program = argv.front();
+  TRY(client::ProcessOutput listed,
+      client::capture_output({.argv = std::move(argv), .stderr_fd = client::kNullStream}));
+  if (listed.exit.code != 0) return fail(Code::kForbidden, program + " has failed");
+  return std::move(listed.output);
+}
+
+Result<FirewallListing> TraefikFinder::read_firewall(const TraefikDeployment& traefik) const {
+  if (traefik.bridges.empty()) return fail(Code::kNotFound, "no bridge of Traefik's is known");
+  if (!client_.address().host.starts_with("unix://") ||
+      ::if_nametoindex(traefik.bridges.front().interface.c_str()) == 0)
+    return fail(Code::kUnsupported, "this command does not run on Traefik's host");
+  if (::geteuid() != 0) return fail(Code::kForbidden, "that needs root");
+  FirewallListing listing;
+  TRY(listing.nftables, list_firewall_rules({"nft", "--stateless", "list", "ruleset"}));
+  for (const char* program : {"iptables-save", "ip6tables-save"}) {
+    const auto rules = list_firewall_rules({program});
+    if (!rules && rules.error().code != Code::kNotFound) return fail(rules.error());
+    listing.iptables += rules.value_or("");
+  }
+  return listing;
 }
 
 }  // namespace panal::cli

@@ -1,6 +1,6 @@
 // Finds the service or the container that runs Traefik, and reads its files through the API.
 #pragma once
-#include "cli/http_ingress/traefik_workloads.h"
+#include "cli/http_ingress/traefik_firewall.h"
 #include "client/client.h"
 #include "client/container_types.h"
 
@@ -29,11 +29,16 @@ class TraefikFinder {
   // Returns the paths of all files below a directory.
   Result<std::vector<std::string>> list_files(const TraefikDeployment& traefik,
                                               const std::string& directory) const;
+  // Lists the rules of this machine, and fails with the reason if those are not Traefik's or not readable.
+  Result<FirewallListing> read_firewall(const TraefikDeployment& traefik) const;
 
  private:
   Result<> add_container(const client::ContainerSummary& summary);
   // Skips the networks "host" and "none".
   Result<> add_endpoint(TraefikEndpoint endpoint, TraefikDeployment& traefik) const;
+  // Skips a network that is no bridge or is internal. `addresses` may be empty.
+  Result<> add_bridge(const std::string& network, std::vector<std::string> addresses,
+                      TraefikDeployment& traefik) const;
   Result<> describe_networks(const Json& container, TraefikDeployment& traefik) const;
   Result<> describe_service(TraefikDeployment& traefik) const;
   Result<> describe_container(TraefikDeployment& traefik) const;

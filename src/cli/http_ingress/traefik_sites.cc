@@ -140,37 +140,62 @@ void compare_restrictions(const IngressReport& before, IngressReport& after, boo
 
 // ---- Rows
 
-// The result of a site that has no difference of its own.
-struct CommonSiteResult {
-  const char* result;
-  std::string reason;
+// What holds for all sites. A row's "Status" concerns only its own router, and its "Result" also the setup.
+struct SetupVerdict {
+  bool is_known = false;  // The comparison has the configuration that Traefik uses.
+  bool differs = false;
+  std::vector<std::string> concerns = {};
 };
 
-CommonSiteResult judge_setup(std::span<const TraefikLoss> losses, bool is_known) {
-  std::vector<std::string> subjects;
-  for (const TraefikLoss& loss : losses)
-    if (loss.effect != TraefikLoss::Effect::kNone) subjects.push_back(loss.subject);
-  if (subjects.empty()) return {is_known ? "same" : "unchecked", ""};
-  const bool differs = std::ranges::count(losses, TraefikLoss::Effect::kDiffers, &TraefikLoss::effect) > 0;
-  return {differs && is_known ? "differs" : "unchecked", "lost: " + join(subjects, "; ")};
+SetupVerdict judge_setup(std::span<const TraefikLoss> losses, std::span<const ChecklistItem> checklist,
+                         bool is_known) {
+  SetupVerdict setup{.is_known = is_known};
+  for (const TraefikLoss& loss : losses) {
+    if (loss.effect != TraefikLoss::Effect::kNone) setup.concerns.push_back(loss.subject);
+    setup.differs |= loss.effect == TraefikLoss::Effect::kDiffers;
+  }
+  for (const ChecklistItem& item : checklist) {
+    if (!item.loss.empty()) setup.concerns.push_back(item.loss);
+    setup.differs |= !item.loss.empty();
+  }
+  return setup;
 }
 
-void add_site(const RouteReport& route, const CommonSiteResult& common, SiteComparison& sites) {
-  const bool is_closed = !route.error.empty();
+struct RowVerdict {
+  const char* word;
+  std::string reason = {};
+};
+
+RowVerdict judge_router(const RouteReport& route, const SetupVerdict& setup) {
+  if (!route.error.empty()) return {"closed", route.error};
+  if (route.is_blocking)
+    return {"closed", route.warnings.empty() ? kBlockingRouteMessage : join(route.warnings, "; ")};
+  if (!route.warnings.empty()) return {"differs", join(route.warnings, "; ")};
+  return {setup.is_known ? "served" : "unchecked"};
+}
+
+RowVerdict judge_router_and_setup(const RouteReport& route, const SetupVerdict& setup) {
+  if (!route.error.empty()) return {"closed", route.error};
+  if (!route.warnings.empty()) return {"differs", join(route.warnings, "; ")};
+  if (setup.concerns.empty()) return {setup.is_known ? "same" : "unchecked"};
+  return {setup.differs && setup.is_known ? "differs" : "unchecked", "lost: " + join(setup.concerns, "; ")};
+}
+
+void add_site(const RouteReport& route, const SetupVerdict& setup, SiteComparison& sites) {
   const std::string site = describe_site(route);
-  const std::string reason = is_closed ? route.error : join(route.warnings, "; ");
+  const RowVerdict own = judge_router(route, setup), overall = judge_router_and_setup(route, setup);
   JsonObject row = {{"Site", problem_line(site)},
                     {"Service", problem_line(route.service)},
                     {"Label", problem_line(route.label)},
-                    {"Result", is_closed        ? "closed"
-                               : reason.empty() ? common.result
-                                                : "differs"},
-                    {"Reason", problem_line(reason.empty() ? common.reason : reason)}};
+                    {"Status", own.word},
+                    {"Details", problem_line(own.reason)},
+                    {"Result", overall.word},
+                    {"Reason", problem_line(overall.reason)}};
   if (!sites.rows.empty() && sites.rows.back() == row) return;
   sites.rows.push_back(std::move(row));
-  if (!reason.empty())
-    sites.warnings.push_back(problem_line(
-        fmt::format("{} of {} {}: {}", site, route.service, is_closed ? "is closed" : "differs", reason)));
+  if (!route.error.empty() || !route.warnings.empty())
+    sites.warnings.push_back(problem_line(fmt::format(
+        "{} of {} {}: {}", site, route.service, route.error.empty() ? "differs" : "is closed", own.reason)));
 }
 
 }  // namespace
@@ -196,13 +221,19 @@ Result<SiteComparison> compare_sites(const TraefikFinder& finder, IngressSetting
   const bool has_entry_points = !traefik_options_below(settings.traefik_options, "entrypoints.").empty();
   const bool is_known = has_entry_points && imported.is_complete() && imported.running_error.empty() &&
                         !imported.is_unchecked && !imported.has_drifted;
-  const CommonSiteResult common = judge_setup(imported.losses, is_known);
   SiteComparison sites;
+  const TraefikDeployment& traefik = imported.deployment;
+  // After the switch, a change of the options moves no request to another address.
+  if (!is_on || !traefik.name.empty())
+    sites.checklist = make_checklist(traefik, settings, preview, finder.read_firewall(traefik));
+  const SetupVerdict verdict = judge_setup(imported.losses, sites.checklist, is_known);
   sites.acme_domains = choose_acme_domains(preview.routes, certified);
   for (RouteReport& route : preview.routes) {
     if (!route.label.starts_with("traefik.")) continue;
     add_certificate_warning(certified, route);
-    add_site(route, common, sites);
+    std::ranges::move(compare_local_clients(traefik, preview.proxy_gateways, route.peer_lists),
+                      std::back_inserter(route.warnings));
+    add_site(route, verdict, sites);
   }
   sort_rows(sites.rows, "Site");
   if (!has_entry_points && !sites.rows.empty())

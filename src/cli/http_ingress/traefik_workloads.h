@@ -16,6 +16,13 @@ struct TraefikEndpoint {
   std::set<std::string> names = {};
 };
 
+// A bridge through which the host's published ports may reach Traefik.
+struct TraefikBridge {
+  std::string interface = {};
+  std::vector<std::string> gateways = {};
+  std::vector<std::string> addresses = {};  // Traefik's, or the bridge's subnets if those are unknown
+};
+
 struct TraefikDeployment {
   std::string name = {}, image = {};
   std::string container_id = {};  // empty for a service without a container
@@ -31,6 +38,7 @@ struct TraefikDeployment {
   bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
+  std::vector<TraefikBridge> bridges = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name
   std::vector<std::string> dns_settings = {};           // its own name servers and search domains
 

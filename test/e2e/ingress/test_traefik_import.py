@@ -78,7 +78,7 @@ class ImportTest(OwnHostCase):
         self.docker("run", "-d", "--name", "shop", *traefik({"routers.shop.rule": "Host(`shop.test`)"}), "echo").check()
         self.docker("create", "--name", "auth", "--entrypoint", "traefik-forward-auth", "echo", "--providers.oidc.client-id=a").check()
         self.run_traefik_command("--set", "entrypoints.web.address=:80", "--set", "providers.docker=true").check()
-        self.assertIn("same", self.run_traefik_command("on", "--dry-run").check().out)
+        self.assertEqual(self.dry_run()[0], {"shop.test": "same"})
         for arguments in (("create", "--entrypoint", "/proxy", "echo", *FLAGS), ("run", "-d", "-p", "80:80", "-v", static + ":/etc/traefik/traefik.yml", "echo")):
             with self.subTest(arguments[0]):
                 self.docker(arguments[0], "--name", "proxy", "-v", dynamic + ":/dynamic.toml", *arguments[1:]).check()
