@@ -259,8 +259,11 @@ static std::vector<std::string> find_proxy_gateways(ApiDeps& deps) {
       if (const auto subnet = parse_subnet(base)) pools.push_back({*subnet, size});
     const SubnetAllocator allocator(deps.entropy, deps.networks.kernel(), deps.networks.registry(),
                                     pools.empty() ? default_subnet_pools() : pools);
-    for (const bool ipv6 : {false, true})
-      if (const auto pool = allocator.choose_subnet({}, ipv6)) gateways.push_back(pool->gateway);
+    Network network;
+    network.driver = "bridge";
+    network.enable_ipv6 = deps.networks.kernel().has_ipv6();
+    if (!allocator.choose_subnets(network)) return {};
+    for (const IpamPool& pool : network.pools) gateways.push_back(pool.gateway);
   }
   std::ranges::stable_sort(gateways, {}, [](const std::string& address) { return is_ipv6_address(address); });
   return gateways;

@@ -301,7 +301,7 @@ Result<> store_traefik_import(const Session& session, const TraefikImport& impor
   return {};
 }
 
-// The checklist comes last, and has each loss that may affect a site.
+// A loss that may affect a site is an item of the checklist.
 void print_setup_report(const TraefikImport& imported, std::span<const ChecklistItem> checklist) {
   std::vector<std::string> items;
   for (const TraefikLoss& loss : imported.losses) {
@@ -311,11 +311,12 @@ void print_setup_report(const TraefikImport& imported, std::span<const Checklist
     else
       items.push_back(std::move(line));
   }
-  for (const std::string& note : imported.notes) print_error(problem_line(note));
   for (const ChecklistItem& item : checklist)
     items.insert(item.loss.empty() ? items.end() : items.begin(), item.topic + ": " + item.text + ".");
   if (!items.empty()) print_error("\nNo request was sent. Check the rest of the setup:");
   for (const std::string& item : items) print_error("- " + problem_line(item));
+  if (!items.empty() && !imported.notes.empty()) print_error("");
+  for (const std::string& note : imported.notes) print_error(problem_line(note));
 }
 
 Result<int> switch_to_ingress(Session& session, const IngressSettings& current, bool turns_on) {

@@ -24,7 +24,7 @@ bool is_listed_address(std::span<const std::string> subnets, const std::string& 
 // Returns the addresses from which Traefik receives what the host and its containers send to the host's
 // ports.
 std::vector<std::string> local_client_addresses(const TraefikDeployment& traefik) {
-  if (traefik.is_on_host_network) return {"127.0.0.1"};
+  if (traefik.is_on_host_network) return {"127.0.0.1", "::1"};
   std::vector<std::string> addresses;
   for (const TraefikBridge& bridge : traefik.bridges)
     addresses.insert(addresses.end(), bridge.gateways.begin(), bridge.gateways.end());
@@ -48,6 +48,22 @@ std::string describe_local_change(const TraefikDeployment& traefik,
   return "";
 }
 
+// Without an IPv6 address, Traefik receives the host's IPv6 connections from its IPv4 gateway.
+bool loses_local_ipv6_clients(const TraefikDeployment& traefik, const IngressSettings& settings,
+                              const IngressReport& preview) {
+  const std::vector<std::string> before = local_client_addresses(traefik);
+  const std::string& after = preview.proxy_gateways.back();
+  if (!is_ipv6_address(after) || std::ranges::any_of(before, is_ipv6_address)) return false;
+  const auto loses = [&](const std::vector<std::string>& subnets) {
+    return !is_listed_address(subnets, after) && std::ranges::any_of(before, [&](const std::string& address) {
+      return is_listed_address(subnets, address);
+    });
+  };
+  return loses(settings.trusted_ranges) || std::ranges::any_of(preview.routes, [&](const RouteReport& route) {
+           return std::ranges::any_of(route.peer_lists, loses);
+         });
+}
+
 ChecklistItem tunnel_item(const IngressReport& preview) {
   return {
       "Tunnels",
@@ -57,18 +73,26 @@ ChecklistItem tunnel_item(const IngressReport& preview) {
 
 ChecklistItem allowlist_item(const TraefikDeployment& traefik, const IngressSettings& settings,
                              const IngressReport& preview) {
+  constexpr const char* kLoss = "the source address of local clients";
   if (preview.proxy_gateways.empty())
     return {"Allowlists",
             "none was compared. Requests from this host and its containers will come from the gateway of the "
             "network panal_ingress"};
+  ChecklistItem item{"Allowlists",
+                     "those in applications were not read. Requests from this host and its "
+                     "containers will come from " +
+                         preview.proxy_gateways.front() + ", the gateway of the network panal_ingress"};
   for (const std::vector<std::string>* ranges : {&settings.trusted_ranges, &settings.proxy_protocol_ranges})
     if (const std::string change = describe_local_change(traefik, preview.proxy_gateways, *ranges);
         !change.empty())
-      return {"Allowlists", "`panal ingress trust` " + change, "the source address of local proxies"};
-  return {"Allowlists",
-          fmt::format("those in applications were not read. Requests from this host and its containers will "
-                      "come from {}, or over IPv6 from the other gateway of the network panal_ingress",
-                      preview.proxy_gateways.front())};
+      item = {"Allowlists", "those in applications were not read. `panal ingress trust` " + change, kLoss};
+  if (loses_local_ipv6_clients(traefik, settings, preview)) {
+    item.text +=
+        ". An allowlist or a trusted range lacks the IPv6 gateway of panal_ingress, so use "
+        "127.0.0.1 instead of localhost";
+    item.loss = kLoss;
+  }
+  return item;
 }
 
 ChecklistItem firewall_item(const TraefikDeployment& traefik, const IngressReport& preview,

@@ -41,6 +41,14 @@ TEST_CASE("traefik checklist: an item is a difference only if one was found") {
     settings.trusted_ranges = {"172.18.0.0/16"};
     CHECK(differences() == "Allowlists");
   }
+  SUBCASE("the host no longer reaches localhost over IPv4") {
+    preview.routes = {{.peer_lists = {{"172.16.0.0/12"}}}};
+    CHECK(differences() == "");
+    preview.proxy_gateways.emplace_back("fd02::1");
+    CHECK(differences() == "Allowlists");
+    preview.routes = {{.peer_lists = {{"172.16.0.0/12", "fc00::/7"}, {"192.168.0.0/16"}}}};
+    CHECK(differences() == "");
+  }
   SUBCASE("a rule for Traefik") {
     firewall->iptables = "-A DOCKER-USER -o br-1 -j ACCEPT";
     CHECK(differences() == "Firewall");

@@ -59,17 +59,18 @@ class TraefikClientsTest(OwnHostCase):
     def test_an_allowlist_of_traefiks_network_differs(self):
         self.docker("network", "create", "--subnet", "172.29.0.0/24", "front").check()
         self.create_traefik("--network", "front")
-        for name, ranges in (("own", "172.29.0.0/24"), ("all", "172.16.0.0/12")):
+        for name, ranges in (("own", "172.29.0.0/24"), ("all", "172.16.0.0/12,fc00::/7")):
             labels = {f"routers.{name}.rule": f"Host(`{name}.test`)", f"routers.{name}.middlewares": name, f"middlewares.{name}.ipallowlist.sourcerange": ranges}
             self.docker("run", "-d", "--network", "front", *traefik(labels), "echo").check()
         self.docker("create", "--name", "db", "--network", "front", "echo").check()
         sites, checklist = self.dry_run()
-        self.assertEqual(sites, {"own.test": ("differs", "differs"), "all.test": ("served", "unchecked")})
-        self.assertIn("check db", checklist)
+        self.assertEqual(sites, {"own.test": ("differs", "differs"), "all.test": ("served", "differs")})
+        self.assertRegex(checklist, "(?s)127.0.0.1 instead of localhost.*check db")
         panal(self.host, "ingress", "traefik", "on")
         local = Client(self.host, "127.0.0.1", "host")
         self.assertIn(f"will come from {local.wait('all.test').seen('X-Real-IP')[0]},", checklist)
         self.assertEqual((local.get("own.test").status, self.dry_run()[0]), (403, sites))
+        self.assertEqual(Client(self.host, "::1", "host").get("all.test").status, 200)
 
     def test_a_firewall_rule_for_traefik_is_named(self):
         if not os.path.exists(PEER):
