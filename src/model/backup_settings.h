@@ -35,8 +35,8 @@ struct BackupSettings {
   std::string writer;
   // The backups of these writers, up to these sequence numbers, also count as this swarm's.
   std::map<std::string, int64_t> inherited;
-  WallTime restored_at;         // Releases before 0.15.0 inherit the backups before this time instead.
-  bool includes_binds = false;  // all writable bind mounts
+  WallTime restored_at;  // Releases before 0.15.0 inherit the backups before this time instead.
+  BackupCoverage coverage;
   bool pauses_writers = false;  // of an item that has no label
   bool is_paused = false;
   // A user's request increments one of these. BackupState has those that were carried out.
@@ -68,7 +68,7 @@ void fields(A& a, BackupSettings& s) {
   a.opt("RequestedCheck", s.requested_check);
   a("CheckPercent", s.check_percent);
   a.opt("Inherited", s.inherited);
-  a.opt("AllBindMounts", s.includes_binds);
+  fields(a, s.coverage);
   a.opt("PauseWriters", s.pauses_writers);
   a.opt("RequestedRemoval", s.requested_removal);
   a.opt("Removal", s.removal);
@@ -84,6 +84,10 @@ struct ItemDecision {
   // The `local` volume to which the restore has moved the previous data.
   std::string saved_as;
   DataOrigin saved_origin;
+  bool is_declined = false;  // The user has chosen another copy for its place.
+  // Of what was restored, in case the newest backup no longer lists that item.
+  BackupKind kind = BackupKind::kLocalVolume;
+  std::string name;
 
   bool operator==(const ItemDecision&) const = default;
 };
@@ -103,6 +107,9 @@ void fields(A& a, ItemDecision& d) {
   a.opt("Origin", d.origin);
   a.opt("SavedAs", d.saved_as);
   a.opt("SavedOrigin", d.saved_origin);
+  a.opt("Declined", d.is_declined);
+  a.opt("Kind", d.kind);
+  a.opt("Name", d.name);
 }
 template <class A>
 void fields(A& a, BackupDecisions& d) {
