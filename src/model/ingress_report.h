@@ -80,8 +80,7 @@ struct IngressReport {
   std::vector<RejectedRoute> rejected_routes;
   std::vector<RouteReport> remote_routes = {};  // the failing ones of other nodes' standalone containers
   bool knows_proxies = true;  // false if the leader has not said which nodes serve the routes
-  // Only in a preview. The gateways are those that the proxy's network has or would get
-  // now, with IPv4 first.
+  // Only in a preview. The gateways are those that the proxy's network has or would get now, with IPv4 first.
   std::vector<std::string> proxy_gateways = {};
   bool has_default_certificate = false;
 };

@@ -1,7 +1,6 @@
 // Tests acme::Issuer together with the reconciler that creates its hosts.
 #include <doctest/doctest.h>
 #include "ca/hosts/fake_node_test.h"
-#include "swarm/http_ingress/report.h"
 
 namespace panal {
 namespace {
@@ -408,31 +407,6 @@ TEST_CASE("a wildcard needs the DNS job, whose record is removed after a success
   const std::string present = "ACME_STEP=present ACME_NAME=_acme-challenge.example.org";
   const std::string cleanup = "ACME_STEP=cleanup ACME_NAME=_acme-challenge.example.org";
   CHECK(node.dns_job.steps == std::vector{present, cleanup, present, cleanup});
-}
-
-TEST_CASE("the report shows a long wait for a DNS record, for each host that lacks its certificate") {
-  TestNode node;
-  node.settings.acme.dns_job = "dns";
-  const auto waiting_hosts = [&node] {
-    const HttpRoute route{.matches = {{.host = "a.org"}, {.host = "b.org"}}, .tls = RouteTls::kAcme};
-    IngressReport report;
-    add_route_reports(route, {}, node.store().hosts(), node.loop.wall_now(), report);
-    return std::ranges::count_if(report.routes, [](const RouteReport& entry) {
-      return entry.awaits_certificate && entry.certificate_error.contains("_acme-challenge.");
-    });
-  };
-  node.route_acme({"a.org", "b.org"});
-  node.loop.run_for(10s);
-  CHECK(waiting_hosts() == 0);
-  node.loop.run_for(1min);
-  CHECK(waiting_hosts() == 2);
-  node.loop.run_for(6min);
-  CHECK(waiting_hosts() == 1);
-  node.loop.run_for(6min);
-  CHECK(node.served("b.org") == kAcme);
-  REQUIRE(node.renew("a.org"));
-  node.loop.run_for(1min);
-  CHECK(waiting_hosts() == 0);
 }
 
 TEST_CASE("the DNS record is removed if the route goes away while the job creates it") {

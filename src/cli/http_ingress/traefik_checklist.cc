@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "network/subnet.h"
+#include "cli/options/network.h"
 
 namespace panal::cli {
 
@@ -13,12 +13,12 @@ namespace {
 
 constexpr size_t kMaxListedRules = 5;
 
-bool is_listed_address(std::span<const std::string> subnets, const std::string& address) {
-  const std::optional<IpAddress> ip = parse_ip(address);
-  return ip && std::ranges::any_of(subnets, [&ip](const std::string& text) {
-           const std::optional<IpSubnet> subnet = parse_subnet(text);
-           return subnet ? subnet->contains(*ip) : parse_ip(text) == ip;
-         });
+bool is_ipv6_text(const std::string& address) { return address.contains(':'); }
+
+bool is_listed_address(std::span<const std::string> ranges, const std::string& address) {
+  return std::ranges::any_of(ranges, [&address](const std::string& range) {
+    return range == address || subnet_contains(range, address);
+  });
 }
 
 // Returns the addresses from which Traefik receives what the host and its containers send to the host's
@@ -39,8 +39,7 @@ std::string describe_local_change(const TraefikDeployment& traefik,
   for (const std::string& before : local_client_addresses(traefik))
     for (const std::string& after : proxy_gateways) {
       const bool was_listed = is_listed_address(subnets, before);
-      if (is_ipv6_address(before) == is_ipv6_address(after) &&
-          was_listed != is_listed_address(subnets, after))
+      if (is_ipv6_text(before) == is_ipv6_text(after) && was_listed != is_listed_address(subnets, after))
         return fmt::format(
             "has {}, and requests from this host and its containers will come from {} instead of {}",
             was_listed ? before + " but not " + after : after + " but not " + before, after, before);
@@ -53,7 +52,7 @@ bool loses_local_ipv6_clients(const TraefikDeployment& traefik, const IngressSet
                               const IngressReport& preview) {
   const std::vector<std::string> before = local_client_addresses(traefik);
   const std::string& after = preview.proxy_gateways.back();
-  if (!is_ipv6_address(after) || std::ranges::any_of(before, is_ipv6_address)) return false;
+  if (!is_ipv6_text(after) || std::ranges::any_of(before, is_ipv6_text)) return false;
   const auto loses = [&](const std::vector<std::string>& subnets) {
     return !is_listed_address(subnets, after) && std::ranges::any_of(before, [&](const std::string& address) {
       return is_listed_address(subnets, address);

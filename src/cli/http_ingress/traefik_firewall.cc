@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "network/subnet.h"
+#include "cli/options/network.h"
 
 namespace panal::cli {
 
@@ -58,12 +58,10 @@ bool is_engine_rule(const FirewallRule& rule) {
   return lower(rule.text).contains("masquerade");
 }
 
-// Accepts a subnet, an address, and an IPv4 address with a port.
-std::optional<IpSubnet> parse_rule_range(const std::string& word) {
-  if (word.contains('/')) return parse_subnet(word);
-  const auto ip = parse_ip(std::ranges::count(word, ':') == 1 ? word.substr(0, word.find(':')) : word);
-  if (!ip) return std::nullopt;
-  return IpSubnet{*ip, ip->ipv6 ? 128 : 32};
+// The word may also be a single address, and for IPv4 have a port.
+std::string as_rule_subnet(const std::string& word) {
+  if (word.contains('/')) return word;
+  return std::ranges::count(word, ':') > 1 ? word + "/128" : word.substr(0, word.find(':')) + "/32";
 }
 
 bool names_traefik(const FirewallRule& rule, std::span<const TraefikBridge> bridges,
@@ -71,10 +69,8 @@ bool names_traefik(const FirewallRule& rule, std::span<const TraefikBridge> brid
   std::string text = rule.text;
   std::ranges::replace_if(text, [](char c) { return std::string_view(",\"{}[]").contains(c); }, ' ');
   for (const std::string& word : split(text, ' ')) {
-    const std::optional<IpSubnet> range = parse_rule_range(word);
-    const auto is_in_range = [&range](const std::string& address) {
-      const auto named = parse_rule_range(address);
-      return range && named && range->overlaps(*named);
+    const auto is_in_range = [range = as_rule_subnet(word)](const std::string& address) {
+      return is_subnet(range) && (subnet_contains(range, address) || subnet_contains(address, range));
     };
     if (std::ranges::any_of(proxy_gateways, is_in_range)) continue;
     for (const TraefikBridge& bridge : bridges) {
