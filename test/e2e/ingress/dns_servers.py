@@ -25,6 +25,7 @@ from talk import until
 API_HOST, ZONE, ZONE_ID = "api.cloudflare.com", "example.org", "5f1e" * 8
 IONOS_HOST, IONOS_KEY = "api.hosting.ionos.com", "prefix.test-secret"
 ZONES = (ZONE, "example.net", API_HOST, IONOS_HOST)
+REGISTRY_ADDRESS, PUBLIC_ADDRESS = "10.77.0.102", "10.77.0.103"
 TOKEN, READ_ONLY_TOKEN = "test-token-that-edits", "test-token-that-reads"
 EMAIL, GLOBAL_KEY = "me@example.org", "test-global-key"
 TSIG_SECRET = "c2VjcmV0LWtleS1vZi10aGlydHktdHdvLWJ5dGVzISE="
@@ -36,6 +37,10 @@ def update_script(change):
     return f"server {ADDRESS}\nupdate {change}\nsend\n"
 
 
+def zone_statement(zone, file):
+    return f'zone {zone} {{ type primary; file "{file}"; allow-update {{ key acme; }}; }};\n'
+
+
 class DnsServers:
     def __init__(self, switch):
         self.switch, self.folder = switch, os.path.join(switch.scratch, "dns")
@@ -44,14 +49,17 @@ class DnsServers:
         request = openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=api", "-keyout", self.path("api.key"))
         self.write("api.crt", sign(self.folder, "authority", request, "/CN=api", [f"DNS:{API_HOST}", f"DNS:{IONOS_HOST}"]))
         self.accept_token(TOKEN)
-        config = f"""options {{ directory "{self.folder}"; pid-file none; session-keyfile none; listen-on {{ {ADDRESS}; }}; listen-on-v6 {{ none; }};
-                                recursion no; dnssec-validation no; notify no; }};
-                     controls {{ }};
-                     key acme {{ algorithm hmac-sha256; secret "{TSIG_SECRET}"; }};\n"""
+        config = self.options(ADDRESS + ";")
         for zone in ZONES:
             self.write(zone, f"$TTL 60\n@ SOA ns admin 1 60 60 600 60\n@ NS ns\n@ A {ADDRESS}\nns A {ADDRESS}\n")
-            config += f'zone {zone} {{ type primary; file "{zone}"; allow-update {{ key acme; }}; }};\n'
+            config += zone_statement(zone, zone)
         self.write("named.conf", config)
+
+    def options(self, addresses):
+        return f"""options {{ directory "{self.folder}"; pid-file none; session-keyfile none; listen-on {{ {addresses} }}; listen-on-v6 {{ none; }};
+                              recursion no; dnssec-validation no; notify no; }};
+                   controls {{ }};
+                   key acme {{ algorithm hmac-sha256; secret "{TSIG_SECRET}"; }};\n"""
 
     def path(self, name):
         return os.path.join(self.folder, name)
@@ -84,6 +92,24 @@ class DnsServers:
 
     def records(self, name, kind="TXT"):
         return self.switch.run_in("dig", "+short", "+tries=1", f"@{ADDRESS}", name, kind).out.split()
+
+
+class SplitDnsServers(DnsServers):
+    """The resolver has a private zone example.org. The server of the top-level domain refers to the public one, at PUBLIC_ADDRESS."""
+
+    def __init__(self, switch):
+        super().__init__(switch)
+        for address in (REGISTRY_ADDRESS, PUBLIC_ADDRESS):
+            switch.run_in("ip", "address", "add", address + "/32", "dev", "lo").check()
+        head = "$TTL 60\n@ SOA ns admin 1 60 60 600 60\n@ NS ns\n"
+        for name in ("org", "private-org"):
+            self.write(name, f"{head}ns A {REGISTRY_ADDRESS}\nexample NS ns.example\nns.example A {PUBLIC_ADDRESS}\n")
+        self.write("public", f"{head}ns A {PUBLIC_ADDRESS}\n")
+        views = {REGISTRY_ADDRESS: {"org": "org"}, PUBLIC_ADDRESS: {ZONE: "public"}, ADDRESS: {"org": "private-org", **{zone: zone for zone in ZONES}}}
+        config = self.options(" ".join(address + ";" for address in views))
+        for address, files in views.items():
+            config += f'view "{address}" {{ match-destinations {{ {address}; }}; {"".join(zone_statement(*entry) for entry in files.items())} }};\n'
+        self.write("named.conf", config)
 
 
 class ProviderApi(http.server.BaseHTTPRequestHandler):

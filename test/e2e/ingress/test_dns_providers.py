@@ -9,9 +9,9 @@ import time
 
 import cluster
 from case import OwnClusterCase, _Case
-from ingress.dns_servers import EMAIL, GLOBAL_KEY, IONOS_KEY, READ_ONLY_TOKEN, RFC2136, TOKEN, TSIG_SECRET, DnsServers
+from ingress.dns_servers import EMAIL, GLOBAL_KEY, IONOS_KEY, PUBLIC_ADDRESS, READ_ONLY_TOKEN, RFC2136, TOKEN, TSIG_SECRET, DnsServers, SplitDnsServers
 from ingress.test_certificates import PORT, CertificateSteps
-from pebble import Pebble
+from pebble import ADDRESS, Pebble
 from talk import until
 
 # Neither half of this text is in another row of node.db.
@@ -143,6 +143,23 @@ class DnsProvidersTest(ProviderSteps, _Case):
         done = self.set_provider("idle", "IDLE_Token=wrong-token").check()
         self.assertRegex(done.err, r"WARNING: the DNS credentials are not verified.*\nHTTP 200 bad key \[redacted\]")
         self.assertNotIn("has created", done.out)
+
+
+class SplitDnsTest(ProviderSteps, OwnClusterCase):
+    managers, workers, formed = 1, 0, False
+    images = ()
+
+    @classmethod
+    def make_cluster(cls):
+        made = super().make_cluster()
+        made.host(1).has_debian_13_programs = True
+        return made
+
+    def test_a_record_is_found_in_the_public_zone(self):
+        dns = SplitDnsServers(self.cluster.switch).start()
+        self.ca = Pebble(self.cluster.switch).start(name_server=False)
+        self.assertEqual(dns.records("ns.example.org", "A"), [ADDRESS])
+        self.assertIn("has created and removed", self.set_provider("rfc2136", RFC2136.replace(ADDRESS, PUBLIC_ADDRESS)).check().out)
 
 
 class SwarmDnsProviderTest(ProviderSteps, OwnClusterCase):
