@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/traefik_facts.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/route_digests.h"
@@ -49,9 +50,11 @@ bool NodeRoutes::on_container_changed(const Container& container) {
 IngressSettings NodeRoutes::label_settings() const {
   IngressSettings settings = local_store_.settings();
   settings.traefik_labels |= swarm_.table && swarm_.table->settings.traefik_labels;
-  const std::string listener = traefik_option(settings.traefik_options, kListenerEngineOption);
-  if (const auto none = networks_.find("none"); none && !listener.empty() && listener != (*none)->id)
-    settings.traefik_options[kOtherEngineOption] = (*none)->id;
+  TraefikFacts facts = read_traefik_facts(settings.traefik_options);
+  const auto none = networks_.find("none");
+  if (none && !facts.listener_engine.empty() && facts.listener_engine != (*none)->id)
+    facts.other_engine = (*none)->id;
+  write_traefik_facts(facts, settings.traefik_options);
   return settings;
 }
 
@@ -86,6 +89,9 @@ void NodeRoutes::update() {
     backends_ = resolve_routes(sources_, settings_);
     route_count_ = backends_.size();
     std::ranges::move(auth_backends(backends_), std::back_inserter(backends_));
+    hosts_with_tls_options_.clear();
+    if (serves_default_certificate(settings_))
+      hosts_with_tls_options_ = panal::hosts_with_tls_options(sources_, settings_);
     update_digests();
   }
 
@@ -100,7 +106,9 @@ void NodeRoutes::update() {
 
 void NodeRoutes::update_digests() {
   IngressSettings stored = settings_;
-  const bool lacks_ports = stored.traefik_options.erase(kOtherEngineOption) > 0;
+  TraefikFacts facts = read_traefik_facts(stored.traefik_options);
+  const bool lacks_ports = !std::exchange(facts.other_engine, "").empty();
+  write_traefik_facts(facts, stored.traefik_options);
   const std::vector<uint32_t> all = route_digests(sources_, routes(), stored);
   digests_.clear();
   for (size_t i = 0; i < route_count_; ++i)
@@ -138,7 +146,7 @@ void NodeRoutes::update_certificates() {
 
   std::vector<CertificateRequest> requests;
   std::vector<ServedCertificate> shared;
-  for (const auto& [host, tls] : tls_requests(local_routes)) {
+  for (const auto& [host, tls] : proxy_tls_requests(local_routes, settings_)) {
     if (const auto found = std::ranges::equal_range(certificates_, host, {}, &ServedCertificate::host)) {
       shared.push_back(found.front());
       continue;

@@ -16,6 +16,13 @@ struct TraefikEndpoint {
   std::set<std::string> names = {};
 };
 
+// A bridge through which the host's published ports may reach Traefik.
+struct TraefikBridge {
+  std::string interface = {};
+  std::vector<std::string> gateways = {};
+  std::vector<std::string> addresses = {};  // Traefik's, or the bridge's subnets if those are unknown
+};
+
 struct TraefikDeployment {
   std::string name = {}, image = {};
   std::string container_id = {};  // empty for a service without a container
@@ -25,12 +32,13 @@ struct TraefikDeployment {
   // By TCP port of the container: the host's "ADDRESS:PORT", whose address is empty for all of them.
   std::multimap<std::string, std::string> published = {};
   std::set<std::string> mesh_ports = {};  // the host's ports that the routing mesh has on every node
-  std::string engine = {};  // as in kTraefikEngineOption; empty for a service among several nodes
+  std::string engine = {};                // as in TraefikFacts; empty for a service among several nodes
   bool has_other_nodes = false;
   bool is_on_host_network = false;
   bool spans_nodes = false;        // It is a service among several nodes, or behind a floating address.
   std::string network_owner = {};  // the container whose network stack it shares
   std::vector<TraefikEndpoint> endpoints = {};
+  std::vector<TraefikBridge> bridges = {};
   std::map<std::string, std::string> extra_hosts = {};  // addresses, by lowercase name
   std::vector<std::string> dns_settings = {};           // its own name servers and search domains
 
@@ -52,7 +60,7 @@ struct TraefikWorkload {
   std::set<std::string> aliases = {};
   std::string network_owner = {};
   bool exposes_port = false;
-  std::string engine = {};  // as in kTraefikEngineOption
+  std::string engine = {};  // as in TraefikFacts
 };
 
 }  // namespace panal::cli

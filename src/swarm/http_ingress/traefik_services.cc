@@ -168,8 +168,7 @@ static Result<> apply_named_service(const std::string& name, const RouteSource& 
       return fail(Code::kInvalid, "no imported file defines it: run `panal ingress traefik on --file FILE`");
     return apply_load_balancer(std::move(service), /*is_in_file=*/true, instance, route);
   }
-  if (source.id == kTraefikSource && !labels.services.contains(name) &&
-      !has_import_version2(instance.options()))
+  if (source.id == kTraefikSource && !labels.services.contains(name) && !instance.facts().has_version2)
     return fail(Code::kInvalid,
                 "a stored router can use a container's service only after `panal ingress traefik on --set "
                 "import:version=2`");
@@ -210,6 +209,7 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
                                const TraefikLabels& labels, const TraefikInstance& instance,
                                HttpRoute& route) {
   std::string name = referenced_name(reference);
+  if (name.empty() && labels.services.size() == 1) name = labels.services.begin()->first;
   // "noop@internal" is Traefik's service without servers, for routers that only redirect.
   route.has_servers = name != "noop@internal";
   if (!route.has_servers) return {};
@@ -224,7 +224,6 @@ Result<> apply_traefik_service(const std::string& reference, const RouteSource& 
   }
   if (name.empty() && labels.services.size() > 1)
     return fail(Code::kInvalid, "the labels define several services, so it must name one");
-  if (name.empty() && labels.services.size() == 1) name = labels.services.begin()->first;
   route.port = source.lowest_port;
   if (!name.empty())
     if (const auto applied = apply_named_service(name, source, labels, instance, route); !applied)
@@ -252,11 +251,11 @@ static std::map<std::string, TraefikOptions> own_or_default_services(const Route
 std::map<std::string, TraefikOptions> container_services(
     const std::map<const RouteSource*, TraefikLabels>& sources, const TraefikInstance& instance) {
   const TraefikOptions& options = instance.options();
-  if (!has_import_version2(options) ||
+  if (!instance.facts().has_version2 ||
       !parse_bool(traefik_option(options, "providers.docker")).value_or(true) ||
       !traefik_constraint(options, TraefikProvider::kDocker))
     return {};
-  const std::vector<std::string> networks = split_label_list(traefik_option(options, kTraefikNetworksOption));
+  const std::vector<std::string>& networks = instance.facts().networks;
   const auto is_shared = [&networks](const RouteNetwork& network) {
     return network.name != "bridge" && std::ranges::count(networks, network.name) > 0;
   };
