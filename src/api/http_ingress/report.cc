@@ -8,12 +8,13 @@
 #include "api/body.h"
 #include "ca/hosts/user_requests.h"
 #include "model/ingress_settings_json.h"
-#include "model/traefik_entry_points.h"
+#include "model/traefik_facts.h"
 #include "node/swarm_node.h"
 #include "swarm/http_ingress/auth_services.h"
 #include "swarm/http_ingress/report.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/verdict/findings.h"
 
@@ -78,11 +79,12 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     report.proxy_errors.push_back({node, status.error, deps.swarm.is_member()});
 
   const IngressSettings& settings = ingress.routes().settings();
-  if (settings.traefik_labels && settings.traefik_options.contains(kOtherEngineOption))
+  const std::string engine = read_traefik_facts(settings.traefik_options).other_engine;
+  if (settings.traefik_labels && !engine.empty())
     report.notes.push_back(
         "Only Traefik's node has its single addresses and further ports. To move them to this node, run "
         "`panal ingress traefik on --set container:listener=" +
-        settings.traefik_options.at(kOtherEngineOption) + "`.");
+        engine + "`.");
 
   bool has_service_routes = false;
   for (const HttpRoute& route : ingress.routes().routes()) {
@@ -246,6 +248,27 @@ static Result<> mark_routes_to_host(ApiDeps& deps, std::span<HttpRoute> routes) 
   return {};
 }
 
+// Returns the gateways of the proxy's network, or those that it would get if the proxy started now.
+static std::vector<std::string> find_proxy_gateways(ApiDeps& deps) {
+  std::vector<std::string> gateways;
+  if (const auto bridge = deps.networks.find(kProxyBridge)) {
+    for (const IpamPool& pool : (*bridge)->pools) gateways.push_back(pool.gateway);
+  } else {
+    std::vector<SubnetPool> pools;
+    for (const auto& [base, size] : deps.system_info.address_pools)
+      if (const auto subnet = parse_subnet(base)) pools.push_back({*subnet, size});
+    const SubnetAllocator allocator(deps.entropy, deps.networks.kernel(), deps.networks.registry(),
+                                    pools.empty() ? default_subnet_pools() : pools);
+    Network network;
+    network.driver = "bridge";
+    network.enable_ipv6 = deps.networks.kernel().has_ipv6();
+    if (!allocator.choose_subnets(network)) return {};
+    for (const IpamPool& pool : network.pools) gateways.push_back(pool.gateway);
+  }
+  std::ranges::stable_sort(gateways, {}, [](const std::string& address) { return is_ipv6_address(address); });
+  return gateways;
+}
+
 // Reports the routes that other settings would yield, and changes nothing.
 static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   CO_TRY(const IngressSettings settings, co_await read_body_as<IngressSettings>(call));
@@ -264,7 +287,10 @@ static Task<Result<>> handle_ingress_preview(ApiDeps& deps, Call& call) {
   if (const ManagerPtr manager = deps.swarm.manager(); manager && manager->store().nodes.size() > 1)
     for (HttpRoute& route : routes) warn_of_local_upstreams(deps, settings, route);
   CO_TRYV(mark_routes_to_host(deps, routes));
-  co_return co_await call.reply(200, encode_json(preview_routes(routes)));
+  IngressReport preview = preview_routes(routes);
+  preview.proxy_gateways = find_proxy_gateways(deps);
+  preview.has_default_certificate = serves_default_certificate(settings);
+  co_return co_await call.reply(200, encode_json(preview));
 }
 
 void add_ingress_report_routes(Api& api) {
