@@ -42,12 +42,13 @@ Task<Result<>> extract_item(const BackupEngine& engine, const NodeRequest& reque
   };
   CO_TRYV(co_await shares.access_all({UserPath(dir)}, clear));
   CO_TRY(const auto damaged, co_await extract_despite_damage(repository, item.copy.snapshot, dir));
-  const auto remove = [&mover = engine.mover, dir, damaged](HostFiles& files) -> Result<> {
+  const auto remove = [&mover = engine.mover, dir, damaged](HostFiles& files) -> Result<bool> {
     TRY(const std::string real, files.real_path(dir));
     for (const std::string& path : damaged) TRYV(mover.remove_file(real + "/" + path));
-    return {};
+    return has_other_files(files, real, {});
   };
-  CO_TRYV(co_await shares.access_all({UserPath(dir)}, remove));
+  CO_TRY(const bool has_intact_files, co_await shares.access_all({UserPath(dir)}, remove));
+  if (!has_intact_files) co_return extracted;
   reply.damaged_files.insert(reply.damaged_files.end(), damaged.begin(), damaged.end());
   co_return co_await engine.restic.host.sync_file_system(dir);
 }

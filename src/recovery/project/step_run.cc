@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kPollInterval = 100ms, kTaskStopTimeout = 10min, kPlacementTimeout = 1min;
 constexpr Duration kNodeReturnTimeout = 1min, kDeploymentTimeout = 10min;
 constexpr size_t kMaxNotes = 100;
+constexpr int kMaxConflicts = 500;
 
 class StepRun {
  public:
@@ -214,12 +215,22 @@ class StepRun {
 
   // ---- The swarm
 
+  // Any other write makes a command with a base index fail.
   Task<Result<>> propose(std::function<Result<Command>(const control::Context&)> build) {
+    bool has_base_index = false;
     const auto build_now = [&](const Store& store) -> Result<Command> {
+      has_base_index = false;
       if (cancel_->is_cancelled()) return fail(Code::kCancelled, "the step was interrupted");
-      return build(make_control_context(context_, store));
+      TRY(Command command, build(make_control_context(context_, store)));
+      has_base_index = command.base_index.has_value();
+      return command;
     };
-    co_return co_await propose_until_current(context_, build_now);
+    for (int conflicts = 0;; ++conflicts) {
+      const auto proposed = co_await propose_until_current(context_, build_now);
+      if (proposed || !has_base_index || proposed.error().code != Code::kConflict ||
+          conflicts == kMaxConflicts)
+        co_return proposed;
+    }
   }
 
   Task<Result<>> set_holds(RestoreHolds holds) {
