@@ -213,7 +213,7 @@ class SwarmTest(ProjectRestoreCase):
             self.cluster.wait_tasks("shop_web", 2)
             self.assertEqual(self.cluster.exec("shop_web", "sh", "-c", "ping -c1 app > /dev/null && echo $V").line, version)
             self.assertEqual(json.loads(self.panal("stack", "source", "shop").check().out)["services"]["app"]["environment"]["V"], version)
-            self.wait(lambda: not self.problems(), "there is no problem")
+            self.wait(lambda: set(self.problems()) <= {"dns"}, "only the missing DNS server is a problem")
             self.assertNotIn("project shop", self.panal("doctor").out)
         deploy("v1")
         self.set_target(self.storage.directory(), "--bind-mounts", "all")
