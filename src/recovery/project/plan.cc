@@ -221,7 +221,7 @@ class Planner {
     text += fmt::format(" --include {} takes its last copy, of {}", lost.id, format_time(lost.copy.time));
     if (current)
       text += fmt::format(
-          "; --include {} takes what was in its place afterwards, which may have been initialized anew",
+          "; --include {} takes what was in its place afterwards, which may have been initialized again",
           current->id);
     return text;
   }
