@@ -40,6 +40,15 @@ class ProjectRestoreCase(RecoveryCase):
     def restore(self, *flags):
         return self.panal("backup", "restore", "--project", "shop", *flags)
 
+    def answer(self, text, *flags):
+        """Returns the exit code of a restore on a terminal."""
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, text.encode() + b"\n")
+        return subprocess.run([PANAL, "backup", "restore", "--project", "shop", *flags], env=self.host.environment(), stdin=terminal,
+                              capture_output=True).returncode
+
     def progress(self):
         return self.host.api("GET", "/panal/backups/projects/shop").expect().json
 
@@ -88,7 +97,7 @@ class ComposeTest(ProjectRestoreCase):
         self.assertFails(self.restore("--at", "yesterday", "--yes"), "backup")
         self.assertFails(self.restore("--include", "other", "--yes"), "has no item other")
         self.assertFails(self.panal("backup", "restore", "--project", "blog", "--yes"), "no container or service of project blog")
-        self.assertEqual(runs(self.host), before)
+        self.assertEqual((self.answer("n"), runs(self.host)), (1, before))
 
         done = self.restore("--at", "today", "--yes").check()
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
@@ -98,7 +107,7 @@ class ComposeTest(ProjectRestoreCase):
         self.back_up()
         self.assertEqual(self.problems(), {})
 
-        self.restore("--undo", "--yes").check()
+        self.assertEqual(self.answer("y", "--undo"), 0)
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2")
         self.assertEqual(self.files(), ("v2", "new", "new"))
         self.assertEqual(read(glob.glob(self.shop + "/uploads.after-restore-*/file")[0]), "old")
