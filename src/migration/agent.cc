@@ -19,6 +19,7 @@
 #include "migration/finish.h"
 #include "migration/obstacles.h"
 #include "migration/panal_return.h"
+#include "migration/protocol.h"
 #include "migration/rollback.h"
 #include "migration/volume_data.h"
 #include "model/docker_marker.h"
@@ -66,12 +67,21 @@ class Agent {
   explicit Agent(const Host& host) : host_(host) {}
 
   Result<Json> handle(const Json& request) {
-    const std::string step = string_at(request, {"Step"});
-    if (step == "status") return status();
-    if (step == "lock") return lock(request);
-    if (step == "examine") return examine(request);
-    if (step == "list-purge-risks") return encode(find_purge_risks(host_));
-    if (step == "list-removal-effects") return encode(list_removal_effects(host_));
+    const Step step = parse_step(string_at(request, {"Step"}));
+    switch (step) {
+      case Step::kStatus:
+        return status();
+      case Step::kLock:
+        return lock(request);
+      case Step::kExamine:
+        return examine(request);
+      case Step::kListPurgeRisks:
+        return encode(find_purge_risks(host_));
+      case Step::kListRemovalEffects:
+        return encode(list_removal_effects(host_));
+      default:
+        break;
+    }
     if (cutover_)
       if (auto result = advance_cutover(step, request)) return std::move(*result);
     return handle_with_journal(step, request);
@@ -95,12 +105,12 @@ class Agent {
     return status();
   }
 
-  // The State is "docker", "migrated" while a rollback is possible, "finished", or "interrupted".
   static Result<Json> status() {
+    using enum MigrationState;
     TRY(const auto journal, Journal::load());
-    if (!journal) return JsonObject{{"State", exists(kDockerDisabledFile) ? "finished" : "docker"}};
+    if (!journal) return JsonObject{{"State", name_of(exists(kDockerDisabledFile) ? kFinished : kDocker)}};
     const bool is_migrated = journal->phase == Phase::kMigrated || journal->phase == Phase::kFollowing;
-    return JsonObject{{"State", is_migrated ? "migrated" : "interrupted"},
+    return JsonObject{{"State", name_of(is_migrated ? kMigrated : kInterrupted)},
                       {"FirstManager", journal->is_follower() ? journal->first_manager : ""},
                       {"Hostname", journal->hostname},
                       {"IsManager", journal->is_manager},
@@ -136,52 +146,85 @@ class Agent {
   }
 
   // Returns nullopt for any other step.
-  std::optional<Result<Json>> advance_cutover(const std::string& step, const Json& request) {
+  std::optional<Result<Json>> advance_cutover(Step step, const Json& request) {
     const Duration timeout(int_at(request, {"Timeout"}));
-    if (step == "prepare") return done(cutover_->prepare(request));
-    if (step == "arm") return done(cutover_->arm());
-    if (step == "stop-containers") return done(cutover_->stop_containers());
-    if (step == "has-static-overlay-address") return Json(cutover_->has_static_overlay_address());
-    if (step == "switch-engines") return done(cutover_->switch_engines());
-    if (step == "create-swarm") return cutover_->create_swarm();
-    if (step == "join-swarm") return done(cutover_->join_swarm(string_at(request, {"Token"})));
-    if (step == "create-services")
-      return done(cutover_->create_services(object_at(request, {"RegistryAuth"})));
-    if (step == "start-containers") return done(cutover_->start_containers(timeout));
-    if (step == "verify") return done(cutover_->verify(timeout));
-    return std::nullopt;
+    switch (step) {
+      case Step::kPrepare:
+        return done(cutover_->prepare(request));
+      case Step::kArm:
+        return done(cutover_->arm());
+      case Step::kStopContainers:
+        return done(cutover_->stop_containers());
+      case Step::kHasStaticOverlayAddress:
+        return Json(cutover_->has_static_overlay_address());
+      case Step::kSwitchEngines:
+        return done(cutover_->switch_engines());
+      case Step::kCreateSwarm:
+        return cutover_->create_swarm();
+      case Step::kJoinSwarm:
+        return done(cutover_->join_swarm(string_at(request, {"Token"})));
+      case Step::kCreateServices:
+        return done(cutover_->create_services(object_at(request, {"RegistryAuth"})));
+      case Step::kStartContainers:
+        return done(cutover_->start_containers(timeout));
+      case Step::kVerify:
+        return done(cutover_->verify(timeout));
+      default:
+        return std::nullopt;
+    }
   }
 
-  Result<Json> handle_with_journal(const std::string& step, const Json& request) {
+  Result<Json> handle_with_journal(Step step, const Json& request) {
     if (!rollback_) {
       TRY(journal_, Journal::load());
     }
     // A node without a journal has not begun, or has already completed these steps by itself.
     if (!journal_)
-      return step == "commit" ? fail(Code::kConflict, "this node has returned to Docker") : Result<Json>{};
+      return step == Step::kCommit ? fail(Code::kConflict, "this node has returned to Docker")
+                                   : Result<Json>{};
     Journal& journal = *journal_;
-    if (step == "commit") return done(journal.advance(Phase::kMigrated));
-    if (step == "list-changes") return describe_changes(request);
-    if (step == "list-left-behind") return describe_left_behind(request);
-    if (step == "finish") return done(finish());
-    if (step == "follow") return done(follow());
+    switch (step) {
+      case Step::kCommit:
+        return done(journal.advance(Phase::kMigrated));
+      case Step::kListChanges:
+        return describe_changes(request);
+      case Step::kListLeftBehind:
+        return describe_left_behind(request);
+      case Step::kFinish:
+        return done(finish());
+      case Step::kFollow:
+        return done(follow());
+      default:
+        break;
+    }
     if (!rollback_) rollback_.emplace(host_, journal, may_use_old_copies_);
     return advance_rollback(step, request);
   }
 
-  Result<Json> advance_rollback(const std::string& step, const Json& request) {
+  Result<Json> advance_rollback(Step step, const Json& request) {
     const Duration timeout(int_at(request, {"Timeout"}));
-    if (step == "decide-rollback") return decide_rollback();
-    if (step == "leave-panal") return done(rollback_->leave_panal());
-    if (step == "start-docker")
-      return done(rollback_->start_docker(string_at(request, {"UnlockKey"}), timeout));
-    if (step == "resume-swarm") return done(rollback_->resume_swarm());
-    if (step == "complete-rollback") return encode(rollback_->complete());
-    if (step == "verify-rollback") return encode(rollback_->verify(timeout));
-    if (step == "can-return-to-panal") return Json(can_return_to_panal(*journal_));
-    if (step == "decide-return-to-panal") return done(decide_return_to_panal(*journal_));
-    if (step == "return-to-panal") return encode(return_to_panal(host_, *journal_, timeout));
-    return fail(Code::kUnsupported, "this release has no step " + step);
+    switch (step) {
+      case Step::kDecideRollback:
+        return decide_rollback();
+      case Step::kLeavePanal:
+        return done(rollback_->leave_panal());
+      case Step::kStartDocker:
+        return done(rollback_->start_docker(string_at(request, {"UnlockKey"}), timeout));
+      case Step::kResumeSwarm:
+        return done(rollback_->resume_swarm());
+      case Step::kCompleteRollback:
+        return encode(rollback_->complete());
+      case Step::kVerifyRollback:
+        return encode(rollback_->verify(timeout));
+      case Step::kCanReturnToPanal:
+        return Json(can_return_to_panal(*journal_));
+      case Step::kDecideReturnToPanal:
+        return done(decide_return_to_panal(*journal_));
+      case Step::kReturnToPanal:
+        return encode(return_to_panal(host_, *journal_, timeout));
+      default:
+        return fail(Code::kUnsupported, "this release has no step " + string_at(request, {"Step"}));
+    }
   }
 
   Result<> follow() {

@@ -71,8 +71,8 @@ Result<Json> NodeLink::read_response() {
   return fail(Code::kUnavailable, other_output.empty() ? "the connection was lost" : other_output);
 }
 
-Result<Json> NodeLink::call(const std::string& step, JsonObject arguments) {
-  arguments["Step"] = step;
+Result<Json> NodeLink::call(Step step, JsonObject arguments) {
+  arguments["Step"] = name_of(step);
   {
     const std::scoped_lock lock(mutex_);
     (void)write_all(input_.get(), dump(arguments) + "\n");  // The output says why the agent is gone.
@@ -82,7 +82,7 @@ Result<Json> NodeLink::call(const std::string& step, JsonObject arguments) {
   return response;
 }
 
-Result<std::vector<Json>> call_all(std::span<const std::unique_ptr<NodeLink>> links, const std::string& step,
+Result<std::vector<Json>> call_all(std::span<const std::unique_ptr<NodeLink>> links, Step step,
                                    const std::function<JsonObject(const NodeLink&)>& arguments) {
   std::vector<std::future<Result<Json>>> calls;
   for (const auto& link : links)

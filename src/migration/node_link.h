@@ -8,6 +8,7 @@
 
 #include "base/fd.h"
 #include "base/json_path.h"
+#include "migration/protocol.h"
 
 namespace panal::migration {
 
@@ -21,7 +22,7 @@ class NodeLink {
   NodeLink& operator=(const NodeLink&) = delete;
 
   // Prints the step's progress. Errors and progress begin with `name`, unless it is empty.
-  Result<Json> call(const std::string& step, JsonObject arguments = {});
+  Result<Json> call(Step step, JsonObject arguments = {});
 
   std::string name;
   std::string node_id;
@@ -45,8 +46,12 @@ class NodeLink {
 using Links = std::vector<std::unique_ptr<NodeLink>>;
 
 // Runs a step on all nodes at once, and returns their results. The error names all nodes that have failed.
-Result<std::vector<Json>> call_all(std::span<const std::unique_ptr<NodeLink>> links, const std::string& step,
+Result<std::vector<Json>> call_all(std::span<const std::unique_ptr<NodeLink>> links, Step step,
                                    const std::function<JsonObject(const NodeLink&)>& arguments = {});
+// `status` is the result of Step::kStatus or Step::kLock.
+inline MigrationState state_of(const Json& status) {
+  return parse_migration_state(string_at(status, {"State"}));
+}
 // Prints a line at once. It does not fail if the terminal is gone, which must not end a migration.
 void say(const std::string& text);
 

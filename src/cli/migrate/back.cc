@@ -23,19 +23,19 @@ static std::string list_faults(const NodeLink& link, const Result<Json>& faults)
 
 // A node that has lost its connection goes on to Docker by itself, so the others must do so, too.
 static bool can_all_return_to_panal(const Links& links) {
-  const auto answers = call_all(links, "can-return-to-panal");
+  const auto answers = call_all(links, Step::kCanReturnToPanal);
   return answers && std::ranges::count(*answers, Json(true)) == std::ssize(links);
 }
 
 // Returns the list of what does not work. The first manager decides last, because the others follow it to
 // Docker if this is interrupted.
 static Result<std::string> return_all_to_panal(const Links& links, Duration timeout) {
-  TRYV(call_all(std::span(links).subspan(1), "decide-return-to-panal"));
-  TRYV(links[0]->call("decide-return-to-panal"));
-  TRY(const auto results, call_all(links, "return-to-panal", [timeout](const NodeLink&) {
+  TRYV(call_all(std::span(links).subspan(1), Step::kDecideReturnToPanal));
+  TRYV(links[0]->call(Step::kDecideReturnToPanal));
+  TRY(const auto results, call_all(links, Step::kReturnToPanal, [timeout](const NodeLink&) {
         return JsonObject{{"Timeout", std::max(timeout, migration::kDefaultVerifyTimeout).count()}};
       }));
-  TRYV(call_all(links, "commit"));
+  TRYV(call_all(links, Step::kCommit));
   std::string faults;
   for (size_t i = 0; i < links.size(); ++i) faults += list_faults(*links[i], results[i]);
   return faults;
@@ -59,7 +59,7 @@ static Result<> verify_rollback(const Links& links, Duration timeout) {
   for (const auto& link : links) {
     const Duration remaining = deadline - std::chrono::steady_clock::now();
     if (link->can_verify_rollback)
-      faults += list_faults(*link, link->call("verify-rollback", {{"Timeout", remaining.count()}}));
+      faults += list_faults(*link, link->call(Step::kVerifyRollback, {{"Timeout", remaining.count()}}));
   }
   if (faults.empty()) return {};
   return fail(Code::kUnavailable, "Docker has taken over, but:" + faults +
@@ -74,20 +74,20 @@ Result<> roll_back(const Links& links, Duration timeout) {
       errors.push_back(result.error().message);
   };
   const auto others = std::span(links).subspan(1);
-  attempt(call_all(others, "follow"));
-  const auto key = links[0]->call("decide-rollback");
+  attempt(call_all(others, Step::kFollow));
+  const auto key = links[0]->call(Step::kDecideRollback);
   // The other nodes must not leave Panal unless the first manager does.
   if (key) {
-    attempt(call_all(links, "leave-panal"));
+    attempt(call_all(links, Step::kLeavePanal));
     const auto must_undo = [&] { return !errors.empty() && can_all_return_to_panal(links); };
     if (must_undo()) return undo_rollback(links, join(errors, "\n"), timeout);
-    attempt(call_all(links, "start-docker", [&](const NodeLink& link) {
+    attempt(call_all(links, Step::kStartDocker, [&](const NodeLink& link) {
       return JsonObject{{"UnlockKey", link.is_manager ? str(*key) : ""}, {"Timeout", timeout.count()}};
     }));
     if (must_undo()) return undo_rollback(links, join(errors, "\n"), timeout);
-    attempt(links[0]->call("resume-swarm"));
+    attempt(links[0]->call(Step::kResumeSwarm));
     for (const auto& link : std::views::reverse(links)) {
-      const auto notes = link->call("complete-rollback");
+      const auto notes = link->call(Step::kCompleteRollback);
       attempt(notes);
       for (const std::string& note : strings_at(notes.value_or(nullptr), {}))
         say((link->name.empty() ? "" : link->name + ": ") + note);
@@ -122,7 +122,7 @@ static Result<bool> check_rollback(const Session& session, const Json& status, c
     TRY(const std::string text, decode_text_file(bytes));
     key = trim(text);
   }
-  TRY(const auto results, call_all(links, "list-changes", [&](const NodeLink& link) {
+  TRY(const auto results, call_all(links, Step::kListChanges, [&](const NodeLink& link) {
         return JsonObject{{"UnlockKey", &link == links[0].get() ? key : ""}};
       }));
   JsonArray locations;
@@ -168,12 +168,12 @@ Result<int> migrate_back(Session& session) {
   Links links(1);
   TRY(links[0], connect_locally(session));
   const JsonObject lock_arguments{{"UseOldCopies", session.args.get_bool("use-old-copies")}};
-  TRY(const Json status, links[0]->call("lock", lock_arguments));
-  const std::string state = string_at(status, {"State"});
-  if (state == "finished")
+  TRY(const Json status, links[0]->call(Step::kLock, lock_arguments));
+  const MigrationState state = state_of(status);
+  if (state == MigrationState::kFinished)
     return fail(Code::kConflict,
                 "there is no way back, because 'panal migrate finish' has deleted Docker's data");
-  if (state != "migrated") {
+  if (state != MigrationState::kMigrated) {
     say("This machine has no migration to roll back.");
     return 0;
   }

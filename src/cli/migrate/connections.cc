@@ -59,13 +59,13 @@ Result<std::vector<std::string>> connect_to_migrated_nodes(const Session& sessio
   for (const auto& [name, host] : hosts) {
     TRY(auto link, connect_over_ssh(session, host, /*is_installed=*/true));
     link->name = name;
-    const auto own_status = link->call("lock", lock_arguments);
+    const auto own_status = link->call(Step::kLock, lock_arguments);
     if (!own_status) {
       errors.push_back(own_status.error().message);
       continue;
     }
     link->is_manager = bool_at(*own_status, {"IsManager"});
-    link->is_finished = string_at(*own_status, {"State"}) == "finished";
+    link->is_finished = state_of(*own_status) == MigrationState::kFinished;
     link->can_verify_rollback = bool_at(*own_status, {"CanVerifyRollback"});
     links.push_back(std::move(link));
   }

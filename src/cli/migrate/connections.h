@@ -7,8 +7,11 @@ namespace panal::cli::migrate {
 
 using migration::call_all;
 using migration::Links;
+using migration::MigrationState;
 using migration::NodeLink;
 using migration::say;
+using migration::state_of;
+using migration::Step;
 
 // The SSH destination of each other node, by hostname.
 using SshHosts = std::map<std::string, std::string>;

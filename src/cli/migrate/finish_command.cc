@@ -11,7 +11,7 @@ static std::string list_item(const NodeLink& link, const std::string& text) {
 
 static Result<> confirm_deletion(const Session& session, const Links& links) {
   TRY(const auto results,
-      call_all(links, "list-left-behind", [](const NodeLink&) { return JsonObject{{"AsObject", true}}; }));
+      call_all(links, Step::kListLeftBehind, [](const NodeLink&) { return JsonObject{{"AsObject", true}}; }));
   std::string left_behind;
   for (size_t i = 0; i < links.size(); ++i) {
     if (results[i].is_array())
@@ -35,10 +35,10 @@ static std::string advise_on_packages(const Links& links) {
   std::string risks, effects;
   std::vector<std::string> names;
   for (const auto& link : links) {
-    const auto listed = link->call("list-purge-risks");
+    const auto listed = link->call(Step::kListPurgeRisks);
     if (!listed) risks += "\n  Files that could not be checked: " + listed.error().message;
     for (const std::string& risk : strings_at(listed.value_or(nullptr), {})) risks += list_item(*link, risk);
-    const auto units = link->call("list-removal-effects");
+    const auto units = link->call(Step::kListRemovalEffects);
     if (!units) effects += "\n  Units that could not be checked: " + units.error().message;
     for (const std::string& effect : strings_at(units.value_or(nullptr), {}))
       effects += list_item(*link, effect);
@@ -59,11 +59,11 @@ static std::string advise_on_packages(const Links& links) {
 Result<int> finish(Session& session) {
   Links links(1);
   TRY(links[0], connect_locally(session));
-  TRY(const Json status, links[0]->call("lock"));
-  const std::string state = string_at(status, {"State"});
-  if (state == "docker")
+  TRY(const Json status, links[0]->call(Step::kLock));
+  const MigrationState state = state_of(status);
+  if (state == MigrationState::kDocker)
     return fail(Code::kConflict, "this machine is not migrated: run 'panal migrate' first");
-  if (state == "migrated") {
+  if (state == MigrationState::kMigrated) {
     const std::string first = string_at(status, {"FirstManager"});
     if (!first.empty() && !session.args.get_bool("force"))
       return fail(Code::kConflict, "run this command on " + first +
@@ -77,8 +77,8 @@ Result<int> finish(Session& session) {
     for (const std::string& error : unreachable) print_error("WARNING: " + error);
     TRYV(confirm_deletion(session, links));
     // Once any node has lost Docker's data, the first manager must refuse a rollback.
-    TRYV(links[0]->call("finish"));
-    TRYV(call_all(std::span(links).subspan(1), "finish"));
+    TRYV(links[0]->call(Step::kFinish));
+    TRYV(call_all(std::span(links).subspan(1), Step::kFinish));
   }
   say("The migration is finished.\n" + advise_on_packages(links));
   return 0;

@@ -37,8 +37,8 @@ class Migration {
   Result<int> run() {
     TRY(auto local, connect_locally(session_));
     links_.push_back(std::move(local));
-    TRY(const Json status, links_[0]->call(is_dry_run_ ? "status" : "lock"));
-    if (string_at(status, {"State"}) != "docker") return report_earlier_migration(status);
+    TRY(const Json status, links_[0]->call(is_dry_run_ ? Step::kStatus : Step::kLock));
+    if (state_of(status) != MigrationState::kDocker) return report_earlier_migration(status);
 
     TRYV(examine_nodes());
     std::string text = migration::format_reports(reports_);
@@ -58,7 +58,7 @@ class Migration {
 
     if (const auto switched = switch_nodes(); !switched) return undo(switched.error());
     // A node that misses this keeps serving, and gets it from the next command.
-    if (const auto committed = call_all(others(), "commit"); !committed)
+    if (const auto committed = call_all(others(), Step::kCommit); !committed)
       print_error("WARNING: " + committed.error().message);
     say("\nPanal has taken over from Docker.\n" + describe_way_back(rollback_deadline()));
     return 0;
@@ -89,18 +89,18 @@ class Migration {
 };
 
 Result<int> Migration::report_earlier_migration(const Json& status) {
-  const std::string state = string_at(status, {"State"});
-  if (state == "interrupted")
+  const MigrationState state = state_of(status);
+  if (state == MigrationState::kInterrupted)
     return fail(Code::kConflict,
                 "a migration or a rollback has not ended: see 'journalctl -u panal-migration', or run 'panal "
                 "migrate back'");
-  if (state == "migrated" && !is_dry_run_) {
+  if (state == MigrationState::kMigrated && !is_dry_run_) {
     TRY(const auto errors, connect_to_migrated_nodes(session_, status, links_));
     for (const std::string& error : errors) print_error("WARNING: " + error);
-    TRYV(call_all(others(), "commit"));
+    TRYV(call_all(others(), Step::kCommit));
   }
   say("Panal has already taken over from Docker.");
-  if (state == "migrated") say(describe_way_back(int_at(status, {"RollbackDeadline"})));
+  if (state == MigrationState::kMigrated) say(describe_way_back(int_at(status, {"RollbackDeadline"})));
   return 0;
 }
 
@@ -118,16 +118,16 @@ Result<JsonObject> Migration::examine_arguments() const {
 Result<Report> Migration::examine_other_node(const SwarmNode& node, const JsonObject& arguments) {
   const std::string& host = ssh_hosts_.at(node.hostname);
   TRY(auto link, connect_over_ssh(session_, host, /*is_installed=*/false));
-  const auto status = link->call("status");
+  const auto status = link->call(Step::kStatus);
   if (!status)
     return Report{.hostname = node.hostname,
                   .blockers = {{host + ": " + status.error().message,
                                 "make 'ssh " + host + " sudo true' work, or use --ssh USER or --node " +
                                     node.hostname + "=HOST"}}};
   link->name = node.hostname;
-  if (!is_dry_run_) TRYV(link->call("lock"));
+  if (!is_dry_run_) TRYV(link->call(Step::kLock));
   link->name.clear();
-  TRY(const Json encoded, link->call("examine", arguments));
+  TRY(const Json encoded, link->call(Step::kExamine, arguments));
   TRY(Report report, migration::decode_report(encoded));
   if (report.node_id != node.id)
     return fail(Code::kConflict, host + " is another machine: use --node " + node.hostname + "=HOST");
@@ -148,7 +148,7 @@ Result<> Migration::examine_nodes() {
     secrets[value.substr(0, equals)] = base64_encode(data);
   }
   own_arguments.insert({{"Secrets", secrets}, {"IsFirst", true}});
-  TRY(const Json encoded, links_[0]->call("examine", own_arguments));
+  TRY(const Json encoded, links_[0]->call(Step::kExamine, own_arguments));
   TRY(const Report own, migration::decode_report(encoded));
   reports_.push_back(own);
   if (own.nodes.size() > kMaxNodes)
@@ -208,15 +208,15 @@ int64_t Migration::rollback_deadline() const {
 }
 
 Result<> Migration::rebuild_swarm() {
-  TRY(const Json tokens, links_[0]->call("create-swarm"));
+  TRY(const Json tokens, links_[0]->call(Step::kCreateSwarm));
   for (const auto& link : others())
     // Raft adds one member at a time.
-    if (link->is_manager) TRYV(link->call("join-swarm", {{"Token", string_at(tokens, {"Manager"})}}));
+    if (link->is_manager) TRYV(link->call(Step::kJoinSwarm, {{"Token", string_at(tokens, {"Manager"})}}));
   std::vector<std::future<Result<Json>>> joins;
   for (const auto& link : others())
     if (!link->is_manager)
       joins.push_back(std::async(std::launch::async, [&] {
-        return link->call("join-swarm", {{"Token", string_at(tokens, {"Worker"})}});
+        return link->call(Step::kJoinSwarm, {{"Token", string_at(tokens, {"Worker"})}});
       }));
   for (auto& joined : joins) TRYV(joined.get());
   return {};
@@ -224,7 +224,7 @@ Result<> Migration::rebuild_swarm() {
 
 Result<> Migration::switch_nodes() {
   const Report& own = reports_[0];
-  TRYV(call_all(links_, "prepare", [&](const NodeLink& link) -> JsonObject {
+  TRYV(call_all(links_, Step::kPrepare, [&](const NodeLink& link) -> JsonObject {
     if (&link == links_[0].get())
       return {{"SSHHosts", to_json(ssh_hosts_)}, {"RollbackDeadline", rollback_deadline()}};
     const SwarmNode& first = *std::ranges::find(own.nodes, own.node_id, &SwarmNode::id);
@@ -233,23 +233,23 @@ Result<> Migration::switch_nodes() {
             {"DockerCA", own.docker_ca}};
   }));
   // The first manager goes last, because it pauses the nodes.
-  TRYV(call_all(others(), "arm"));
-  TRYV(links_[0]->call("arm"));
-  TRYV(call_all(links_, "stop-containers"));
-  TRYV(call_all(links_, "switch-engines"));
+  TRYV(call_all(others(), Step::kArm));
+  TRYV(links_[0]->call(Step::kArm));
+  TRYV(call_all(links_, Step::kStopContainers));
+  TRYV(call_all(links_, Step::kSwitchEngines));
 
   const auto timeout = [this](const NodeLink&) {
     return JsonObject{{"Timeout", parse_duration(args_.get("timeout")).value_or(0s).count()}};
   };
   // Containers usually need the services, but a task must not take the static address of a container.
-  TRY(const auto answers, call_all(links_, "has-static-overlay-address"));
+  TRY(const auto answers, call_all(links_, Step::kHasStaticOverlayAddress));
   const bool containers_first = std::ranges::count(answers, Json(true)) > 0;
   if (!nodes().empty()) TRYV(rebuild_swarm());
-  if (containers_first) TRYV(call_all(links_, "start-containers", timeout));
-  if (!nodes().empty()) TRYV(links_[0]->call("create-services", {{"RegistryAuth", registry_auth_}}));
-  if (!containers_first) TRYV(call_all(links_, "start-containers", timeout));
-  TRYV(call_all(links_, "verify", timeout));
-  TRYV(links_[0]->call("commit"));
+  if (containers_first) TRYV(call_all(links_, Step::kStartContainers, timeout));
+  if (!nodes().empty()) TRYV(links_[0]->call(Step::kCreateServices, {{"RegistryAuth", registry_auth_}}));
+  if (!containers_first) TRYV(call_all(links_, Step::kStartContainers, timeout));
+  TRYV(call_all(links_, Step::kVerify, timeout));
+  TRYV(links_[0]->call(Step::kCommit));
   return {};
 }
 
