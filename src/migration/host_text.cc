@@ -83,32 +83,59 @@ static std::vector<std::string> split_at_any(std::string text, std::string_view 
   return parts;
 }
 
-static void add_job_command(HostJob& job, const std::string& command) {
-  std::vector<std::string> words = split_at_any(command, " \t\"'=:()`<>*");
-  for (std::string& word : words) {
-    if (word.starts_with('/')) job.paths.insert(clean_absolute_path(word));
-    word = program_name(word);
+static bool is_docker_unit(const std::string& word) {
+  // The last is what remains of docker.{service,socket} and of docker.*.
+  return has_word({&word, 1}, {"docker", "docker.service", "docker.socket", "docker."});
+}
+
+// Returns the words of a command or a directive that may name the units on which it acts.
+static std::vector<std::string> find_unit_arguments(const std::vector<std::string>& words) {
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    const std::span rest(word + 1, words.end());
+    // The program may be in a variable of the same name.
+    std::string program = lower(program_name(*word));
+    std::erase(program, '$');
+    const std::span name(&program, 1);
+    if (has_word(name, {"echo", "printf", "logger", "description"})) break;
+    if (word->contains("/init.d/")) return {program_name(*word)};
+    if (has_word(name, {"systemctl", "deb-systemd-invoke", "conflicts", "propagatesstopto"}))
+      return {rest.begin(), rest.end()};
+    // These take the unit and then the verb, unlike an assignment to a variable of that name.
+    if (has_word(name, {"service", "invoke-rc.d"}) && rest.size() >= 2) return {rest[0]};
   }
-  if (has_word(words, {"echo", "printf", "logger", "Description"})) return;
-  if (has_word(words, {"systemctl", "service"}) || command.contains("/etc/init.d/"))
-    job.stops_docker |= has_word(words, {"stop"}) && has_word(words, {"docker", "docker.service"});
-  else if (has_word(words, {"docker", "docker-compose", "panal"}))
-    job.stops_containers |= has_word(words, {"stop", "down", "pause", "drain"});
+  return {};
+}
+
+// Whether the command assigns a variable or begins a loop.
+static bool sets_variable(std::string_view command) {
+  const std::vector<std::string> words = split_at_any(std::string(command), " \t");
+  return !words.empty() && !command.contains("$(") && !command.starts_with("Exec") &&
+         (words[0].contains('=') ||
+          has_word({words.data(), 1}, {"for", "declare", "export", "local", "readonly"}));
 }
 
 HostJob parse_job(const std::string& file, std::string_view text) {
   HostJob job{.file = file};
+  bool has_variable_unit = false, has_docker_value = false;
   for (const std::string& line : logical_lines(text)) {
     if (line.starts_with('#')) continue;
-    HostJob part;
-    for (const std::string& command : split_at_any(line.substr(0, line.find(" #")), ";&|"))
-      add_job_command(part, command);
-    // The lines of a crontab run independently.
-    const bool is_scheduled = line.find_first_of("0123456789*@") == 0;
-    job.stops_docker |= part.stops_docker && !(is_scheduled && part.stops_containers);
-    job.stops_containers |= part.stops_containers && !is_scheduled;
-    job.paths.merge(part.paths);
+    for (std::string command : split_at_any(line.substr(0, line.find(" #")), ";&|")) {
+      // This turns ${NAME} into $NAME.
+      for (size_t at; (at = command.find("${")) != std::string::npos;) command.erase(at + 1, 1);
+      const std::vector<std::string> words = split_at_any(command, " \t\"'=:,()[]{}`<>*");
+      for (const std::string& word : words)
+        // A prefix of systemd's Exec directives may precede a program.
+        if (const size_t start = word.find_first_not_of("-+!@");
+            start != std::string::npos && word[start] == '/')
+          job.paths.insert(clean_absolute_path(word.substr(start)));
+      for (const std::string& unit : find_unit_arguments(words)) {
+        job.uses_docker_unit |= is_docker_unit(unit);
+        has_variable_unit |= unit.starts_with('$');
+      }
+      has_docker_value |= sets_variable(command) && std::ranges::any_of(words, is_docker_unit);
+    }
   }
+  job.uses_docker_unit |= has_variable_unit && has_docker_value;
   return job;
 }
 

@@ -26,16 +26,37 @@ TEST_CASE("migration text: directives keep their file, and can be reset or conti
   CHECK(directives[0].key + "=" + directives[0].value == "ExecStartPost=iptables -F");
 }
 
-TEST_CASE("migration text: the commands that stop Docker") {
+TEST_CASE("migration text: the commands that use Docker's unit") {
+  for (const std::string verb : {"start", "stop", "restart", "try-restart", "reload", "kill", "is-active"})
+    for (const std::string& text :
+         {"0 3 * * * root /bin/systemctl " + verb + " docker.socket && tar c /x",
+          "sudo service docker " + verb + "\r\n",
+          "ExecStartPre=-/usr/bin/systemctl --no-block " + verb + " nginx docker.service",
+          "/etc/init.d/docker " + verb, "invoke-rc.d docker " + verb,
+          "docker stop db\nsystemctl " + verb + " docker.{service,socket}",
+          "${SYSTEMCTL} " + verb + " 'docker*'", "run(['systemctl', '" + verb + "', 'docker'])",
+          "UNIT=docker\nsystemctl " + verb + " \"${UNIT}\"",
+          "for s in smbd docker; do service $s " + verb + "; done",
+          "RUN+=\"/bin/systemctl " + verb + " docker\"",
+          "systemctl " + verb + " \\\n  docker || echo failed"}) {
+      CAPTURE(text);
+      CHECK(parse_job("", text).uses_docker_unit);
+    }
+  CHECK(parse_job("", "[Unit]\nConflicts=docker.service").uses_docker_unit);
   for (const char* text :
-       {"0 3 * * * root /bin/systemctl stop docker.socket docker && tar c /x", "sudo service docker stop\r\n",
-        "ExecStartPre=-/usr/bin/systemctl stop docker.service", "/etc/init.d/docker stop"})
-    CHECK(parse_job("", text).stops_docker);
-  for (const char* text : {"# systemctl stop docker", "systemctl stop nginx; docker ps", "docker stop db",
-                           "systemctl restart docker", "echo 'systemctl stop docker'"})
-    CHECK_FALSE(parse_job("", text).stops_docker);
-  CHECK_FALSE(parse_job("", "@daily docker stop a\n@weekly systemctl stop docker").stops_containers);
+       {"# systemctl stop docker", "systemctl stop nginx; docker ps", "docker stop db",
+        "echo 'systemctl stop docker'", "docker service update --force web",
+        "systemctl restart docker-compose@app", "/etc/init.d/cron reload",
+        "Requires=docker.service\nExecStart=docker start db", "ids=$(docker ps -q)\nsystemctl restart $UNIT",
+        "systemctl start backup > /var/log/docker", "Description=Runs after systemctl start docker"}) {
+    CAPTURE(text);
+    CHECK_FALSE(parse_job("", text).uses_docker_unit);
+  }
+}
+
+TEST_CASE("migration text: the paths that a job names") {
   CHECK(parse_job("", "FROM=\"/mnt/docker/volumes/\"").paths.contains("/mnt/docker/volumes"));
+  CHECK(parse_job("", "ExecStartPost=-/root/mounted.sh").paths.contains("/root/mounted.sh"));
 }
 
 TEST_CASE("migration text: the clients that end with their containers") {

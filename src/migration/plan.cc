@@ -80,6 +80,7 @@ class HostPlanner {
     check_mount_points(survey_.docker_volumes);
     check_units();
     check_bound_units();
+    check_boot();
     check_directives();
     check_jobs();
     check_firewall();
@@ -126,6 +127,7 @@ class HostPlanner {
   void check_mount_points(const std::string& volumes);
   void check_units();
   void check_bound_units();
+  void check_boot();
   void check_directives();
   void check_jobs();
   void check_firewall();
@@ -244,6 +246,15 @@ void HostPlanner::check_bound_units() {
           "replace its BindsTo= or Requisite= with Requires=, in 'systemctl edit --full " + unit.name + "'");
 }
 
+// Whatever starts such a Docker may first provide the containers' data.
+void HostPlanner::check_boot() {
+  if (!survey_.does_docker_start_at_boot)
+    block("host: docker.service is not enabled at boot, but Panal would start the containers at every boot",
+          "if they must wait for a disk, add RequiresMountsFor= with its path in 'systemctl edit docker', "
+          "which Panal inherits. "
+          "Then run 'systemctl enable docker', with WantedBy=multi-user.target in that unit");
+}
+
 // A value is never printed, because it may have a password.
 void HostPlanner::check_directives() {
   std::map<std::string, std::set<std::string>> dropped;  // by file
@@ -277,9 +288,12 @@ void HostPlanner::check_jobs() {
   };
   const auto names_data_root = [this](const std::string& path) { return is_within(path, survey_.data_root); };
   for (const HostJob& job : survey_.jobs) {
-    if (job.stops_docker && !job.stops_containers && !survey_.has_live_restore)
-      block_file(job.file, "it stops Docker's unit, which would no longer stop the containers",
-                 "make it use 'docker stop' and 'docker start'");
+    if (job.uses_docker_unit)
+      block_file(job.file,
+                 "it uses Docker's unit, which would stay inactive and no longer stop, start or restart the "
+                 "containers",
+                 "make it use 'docker stop', 'docker start' or 'docker restart' on the containers, or "
+                 "'docker info' as a check");
     if (survey_.has_views && std::ranges::any_of(job.paths, names_old_volumes))
       plan_.notes.push_back(
           fmt::format("{} names {}, which becomes read-only. To write, it must use {}/volumes.", job.file,
@@ -289,9 +303,11 @@ void HostPlanner::check_jobs() {
       block_file(job.file, "it would no longer find the current data in " + survey_.docker_volumes,
                  "add " + survey_.data_root + "/volumes to it");
   }
-  if (!survey_.has_live_restore)
-    plan_.notes.emplace_back(
-        "'systemctl stop docker' no longer stops the containers. A backup must use 'docker stop'.");
+  plan_.notes.emplace_back(
+      "'systemctl start', 'stop' and 'restart docker' no longer affect the containers. Crontabs, system "
+      "units, hooks and "
+      "their scripts were searched for such commands. Other scripts, users' units and other machines were "
+      "not checked.");
 }
 
 // Without its rules, Docker serves a port through a proxy, which the INPUT chain filters.

@@ -66,6 +66,15 @@ TEST_CASE("migration plan: a backup must still see the volumes of a custom root"
   CHECK(blockers_of(survey) == "");
 }
 
+TEST_CASE("migration plan: nothing but the boot may start or stop Docker") {
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  survey.jobs = {{.file = "/root/unlock", .uses_docker_unit = true}};
+  CHECK(blockers_of(survey).starts_with("/root/unlock: it uses Docker's unit"));
+  CHECK(blockers_of(survey, {"/root/unlock"}) == "");
+  survey.does_docker_start_at_boot = false;
+  CHECK(blockers_of(survey, {"/root/unlock"}).starts_with("host: docker.service is not enabled at boot"));
+}
+
 TEST_CASE("migration plan: a mount in a volume and an attached unit block both directions") {
   HostSurvey survey = survey_with_roots_in("/var/lib");
   survey.mount_points = {"/var/lib/docker/volumes/data/_data/disk"};

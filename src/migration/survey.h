@@ -33,10 +33,10 @@ struct HostUnit {
   int64_t main_pid = 0;
 };
 
-// A crontab, a unit, or a script that one of those runs.
+// A crontab, a unit, a hook or a script.
 struct HostJob {
   std::string file;
-  bool stops_docker = false, stops_containers = false;
+  bool uses_docker_unit = false;     // It controls that unit or its socket, or asks for their state.
   std::set<std::string> paths = {};  // the absolute ones that it names
 };
 
@@ -79,7 +79,7 @@ struct HostSurvey {
   std::vector<SavedRules> saved_rules;
   std::vector<std::string> filter_rules;    // the lines of iptables-save that name a default bridge
   std::vector<std::string> nftables_rules;  // the same for nft, each after its table and chain
-  bool has_live_restore = false;
+  bool does_docker_start_at_boot = true;
   bool has_iptables = true, has_ip6tables = true;  // the settings
   // The containers and services that publish a port to other machines, and those of them that have IPv6.
   std::vector<std::string> publishers, ipv6_publishers;

@@ -15,6 +15,15 @@ namespace panal::migration {
 
 static constexpr size_t kMaxJobBytes = 1 << 20;
 static constexpr size_t kMaxRecordBytes = 256 << 20;
+static constexpr int kMaxScriptDepth = 4;  // of scripts that name each other
+static constexpr std::array kJobPatterns = {
+    "{/etc/{,ana}crontab,/etc/cron.*/*,/var/spool/cron/{,*tabs/}*}",
+    "{/etc,/usr/local/lib,/usr/lib,/lib}/systemd/{system/*.service,system/*.service.d/*.conf,system-sleep/*}",
+    "/etc/{rc.local,rc.d/rc.local,init.d/*,udev/rules.d/*.rules,logrotate.d/*,letsencrypt/renewal-hooks/*/*}",
+    "/etc/{network/interfaces{,.d/*},network/if-*.d/*,NetworkManager/dispatcher.d/*,networkd-dispatcher/*.d/"
+    "*}",
+    "/etc/monit/{monitrc,conf.d/*,conf-enabled/*}",
+};
 
 static std::vector<std::string> find_regular_files(const char* pattern) {
   glob_t found{};
@@ -192,31 +201,39 @@ static bool is_local_script_candidate(const std::string& path) {
          (real.ends_with(".sh") || ::access(real.c_str(), X_OK) == 0);
 }
 
+// The engines' own files name their units and their roots.
+static bool is_file_of_engine(const std::string& path) {
+  return std::ranges::any_of(std::array{"*/docker.service", "*/docker.service.d/*", "*/panal.service",
+                                        "*/panal.service.d/*", "*/init.d/docker"},
+                             [&path](const char* pattern) { return glob_match(pattern, path); });
+}
+
 static Result<std::vector<HostJob>> read_jobs(const HostSurvey& survey) {
-  std::map<std::string, HostJob> jobs;
-  const auto add = [&jobs](const std::string& file) -> Result<> {
+  std::vector<HostJob> jobs;
+  std::set<std::string> read_files, named;  // The former are real paths.
+  const auto add = [&](const std::string& file) -> Result<> {
     std::error_code error;
-    if (jobs.contains(file) || std::filesystem::file_size(file, error) > kMaxJobBytes) return {};
+    const std::string real = trace_path(file).back();
+    if (is_file_of_engine(real) || std::filesystem::file_size(file, error) > kMaxJobBytes ||
+        !read_files.insert(real).second)
+      return {};
     TRY(const std::string text, read_file(file, kMaxJobBytes));
-    if (!text.contains('\0')) jobs[file] = parse_job(file, text);
+    if (text.contains('\0')) return {};
+    jobs.push_back(parse_job(file, text));
+    named.insert(jobs.back().paths.begin(), jobs.back().paths.end());
     return {};
   };
-  for (const std::string& file : find_regular_files(
-           "{/etc/crontab,/etc/cron.*/*,/var/spool/cron/{,*tabs/}*,/etc/systemd/system/*.service}"))
-    if (!file.ends_with("/docker.service")) TRYV(add(file));
-  std::set<std::string> named;
-  for (const auto& [file, job] : jobs) named.insert(job.paths.begin(), job.paths.end());
-  // Root cannot read a script on some network file systems. The report's notes cover those.
-  for (const std::string& path : named)
-    if (is_local_script_candidate(path)) (void)add(path);
-  std::vector<HostJob> list;
-  list.reserve(jobs.size());
-  for (auto& [file, job] : jobs) {
+  for (const char* pattern : kJobPatterns)
+    for (const std::string& file : find_regular_files(pattern)) TRYV(add(file));
+  std::ranges::move(find_regular_files("/usr/local/{bin,sbin}/*"), std::inserter(named, named.end()));
+  for (int depth = 0; depth < kMaxScriptDepth; ++depth)
+    // Root cannot read a script on some network file systems. The report's notes cover those.
+    for (const std::string& path : std::exchange(named, {}))
+      if (is_local_script_candidate(path)) (void)add(path);
+  for (HostJob& job : jobs)
     for (const std::string& path : std::exchange(job.paths, {}))
       job.paths.insert(trace_on_host(survey, path).back());
-    list.push_back(std::move(job));
-  }
-  return list;
+  return jobs;
 }
 
 static Result<std::vector<SavedRules>> read_saved_rules() {
@@ -284,6 +301,8 @@ Result<HostSurvey> read_docker_survey(const Host& host, const Layout& layout, co
     TRY(const std::string text, read_file(file));
     std::ranges::move(parse_directives(text), std::back_inserter(survey.panal_directives));
   }
+  TRY(const std::string boot_state, host.run({"read-docker-boot-state"}));
+  survey.does_docker_start_at_boot = boot_state == "enabled";
   TRY(survey.jobs, read_jobs(survey));
   TRY(survey.saved_rules, read_saved_rules());
   TRY(const std::string rules, host.run({"list-filter-rules"}));
@@ -292,7 +311,6 @@ Result<HostSurvey> read_docker_survey(const Host& host, const Layout& layout, co
   survey.nftables_rules = split(nftables_rules, '\n');
 
   const Settings &before = layout.docker_settings, &after = layout.settings ? *layout.settings : before;
-  survey.has_live_restore = bool_at(docker.info, {"LiveRestoreEnabled"});
   survey.has_iptables = !before.is_turned_off("iptables") && !after.is_turned_off("iptables");
   survey.has_ip6tables = !before.is_turned_off("ip6tables") && !after.is_turned_off("ip6tables");
   add_publishers(before, docker, survey);

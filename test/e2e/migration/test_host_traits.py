@@ -35,12 +35,17 @@ class HostTraitsTest(HostFilesCase):
         self.sh("nft add element inet own bridges { panal0 } && iptables -t mangle -F")
         self.sh("nft add rule inet own guests iifname panal0 drop && iptables -t raw -D PREROUTING -i docker0 -j DROP")
         self.assertFails(result, "7 blockers")
-        for text in ("iptables=false", "/root/backup.sh: it stops Docker's unit", "/etc/nftables.conf: it restores", "inet own guests iifname", "-A PREROUTING -i docker0",
+        for text in ("iptables=false", "/root/backup.sh: it uses Docker's unit", "/etc/nftables.conf: it restores", "inet own guests iifname", "-A PREROUTING -i docker0",
                      "inet own bridges elements", "-i docker+"):
             self.assertIn(text, result.out)
         self.assertFails(self.host.migrate("--dry-run --skip /root/backup.sh"), "2 blockers")
         self.sh("rm /etc/cron.d/backup /etc/nftables.conf")
         self.host.configure_docker({"data-root": "/var/other/docker"})
+
+    def check_a_target_that_the_boot_does_not_reach(self):
+        self.sh("echo [Unit] > /etc/systemd/system/unlocked.target && systemctl disable docker && systemctl add-wants unlocked.target docker")
+        self.assertIn("docker.service is not enabled at boot", self.host.migrate("--dry-run").out)
+        self.sh("systemctl enable docker")
 
     def check_doctor_names_what_has_no_effect(self):
         self.sh("touch /etc/docker/daemon.json && mv /etc/systemd/system/panal.service.d/rule.conf /root")
@@ -61,6 +66,7 @@ class HostTraitsTest(HostFilesCase):
 
     def test_all_traits_until_docker_is_removed(self):
         self.check_blockers_of_the_firewall_and_of_jobs()
+        self.check_a_target_that_the_boot_does_not_reach()
         self.host.load("alpine")
         self.run_idle("anchor")
         traits = HostTraits(self.host, random.Random(), share=1)

@@ -131,10 +131,19 @@ TRAITS = {
         remove="rm -r $root/swarm/stacks"),
     "a job that stops Docker": Trait(
         add="lines /etc/cron.daily/cold 'systemctl stop docker'",
-        blocker="/etc/cron.daily/cold: it stops Docker's unit",
+        blocker="/etc/cron.daily/cold: it uses Docker's unit",
         remedy="lines /etc/cron.daily/cold 'docker stop anchor'",
-        remove="rm /etc/cron.daily/cold",
-        roots=CUSTOM_ROOTS),  # With the default root, a host may have live-restore.
+        remove="rm /etc/cron.daily/cold"),
+    "a unit that restarts Docker after a mount": Trait(
+        add="lines nas.service.d/after.conf [Service] ExecStartPost=-/root/mounted.sh; lines /root/mounted.sh 'sh /root/reload.sh';"
+            "lines /root/reload.sh 'service docker restart'",
+        blocker="/root/reload.sh: it uses Docker's unit",
+        remedy="lines /root/reload.sh 'docker restart anchor'",
+        remove="rm -r nas.service.d /root/mounted.sh /root/reload.sh"),
+    "a Docker that only its socket starts": Trait(
+        add="systemctl disable docker.service; systemctl enable docker.socket",
+        blocker="docker.service is not enabled at boot",
+        remedy="systemctl enable docker"),
 }
 
 
