@@ -21,12 +21,7 @@ static std::string compose_service(const Json& container, const std::string& ser
 
 // Returns the IDs, names and Compose services that a container refers to.
 static std::vector<std::string> references_of(const Json& container) {
-  std::vector<std::string> references;
-  for (const char* key : {"NetworkMode", "PidMode", "IpcMode"})
-    if (const std::string mode = string_at(container, {"HostConfig", key}); mode.starts_with("container:"))
-      references.push_back(mode.substr(mode.find(':') + 1));
-  for (const std::string& link : strings_at(container, {"HostConfig", "Links"}))
-    references.push_back(split(link, ':')[0].substr(link.starts_with('/') ? 1 : 0));
+  std::vector<std::string> references = required_containers(container);
   // Each entry is SERVICE:CONDITION:RESTART.
   for (const std::string& entry : split(compose_label(container, "depends_on"), ','))
     if (!entry.empty()) references.push_back(compose_service(container, split(entry, ':')[0]));

@@ -32,6 +32,16 @@ bool is_task_container(const Json& container) {
 
 bool is_active(const Json& container) { return bool_at(container, {"State", "Running"}); }
 
+std::vector<std::string> required_containers(const Json& container) {
+  std::vector<std::string> references;
+  for (const char* key : {"NetworkMode", "PidMode", "IpcMode"})
+    if (const std::string mode = string_at(container, {"HostConfig", key}); mode.starts_with("container:"))
+      references.push_back(mode.substr(mode.find(':') + 1));
+  for (const std::string& link : strings_at(container, {"HostConfig", "Links"}))
+    references.push_back(split(link, ':')[0].substr(link.starts_with('/') ? 1 : 0));
+  return references;
+}
+
 JsonArray active_containers(const Inventory& inventory) {
   JsonArray active;
   for (const JsonArray* containers : {&inventory.containers, &inventory.other_containers})

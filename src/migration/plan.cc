@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/path.h"
 #include "base/text.h"
@@ -70,6 +71,28 @@ std::string with_panal_bridge(std::string rule) {
   return rule;
 }
 
+Blocker describe_start_fault(const StartFault& fault) {
+  using enum StartFault::Cause;
+  const std::string& subject = fault.subject;
+  switch (fault.cause) {
+    case kMissingPath:
+      return {"it mounts " + subject + ", which no longer exists",
+              "put the files back, or recreate it with their new path"};
+    case kOtherPath:
+    case kReplacedPath:
+      return {"it mounts " + subject + ", which is no longer what it has mounted",
+              "put the files back, or restart it if it should have those that are there now"};
+    case kMissingDevice:
+      return {"its device " + subject + " no longer exists",
+              "connect the device, or recreate it with the new path"};
+    case kMissingContainer:
+      return {"it needs the container " + subject + ", which was removed or does not move", "recreate it"};
+    case kStoppedContainer:
+      return {"it needs the container " + subject + ", which is stopped", "start " + subject};
+  }
+  std::unreachable();
+}
+
 class HostPlanner {
  public:
   HostPlanner(const HostSurvey& survey, std::vector<std::string> skips)
@@ -77,6 +100,7 @@ class HostPlanner {
 
   HostPlan to_panal() {
     check_files();
+    check_start_faults();
     check_mount_points(survey_.docker_volumes);
     check_units();
     check_bound_units();
@@ -96,6 +120,7 @@ class HostPlanner {
           (is_within(clean_absolute_path(used.path), volumes) || is_within(used.trace.back(), volumes)))
         block("volume " + used.name + ": it mounts " + used.path + ", whose data moves away",
               "remove that volume, which keeps the data");
+    check_start_faults();
     check_mount_points(volumes);
     check_units();
     return std::move(plan_);
@@ -124,6 +149,7 @@ class HostPlanner {
   bool is_served_by_view(const HostPath& used, const std::string& path) const;
   bool loses_volumes(const HostPath& used) const;
   void check_path(const HostPath& used);
+  void check_start_faults();
   void check_mount_points(const std::string& volumes);
   void check_units();
   void check_bound_units();
@@ -208,6 +234,23 @@ void HostPlanner::check_path(const HostPath& used) {
   if (loses_volumes(used))
     block_mount("which would no longer have the current data of the volumes",
                 "also mount a directory above " + survey_.data_root + " and read them from there afterwards");
+}
+
+void HostPlanner::check_start_faults() {
+  std::set<std::string> replaced;
+  for (const StartFault& fault : survey_.start_faults) {
+    const Blocker described = describe_start_fault(fault);
+    if (fault.cause == StartFault::Cause::kReplacedPath)
+      replaced.insert(fault.subject + " in " + fault.name);
+    else
+      block(fmt::format("{} {}: it would not start again as it is, because {}", fault.kind, fault.name,
+                        described.reason),
+            described.remedy + ", or stop it");
+  }
+  if (!replaced.empty())
+    plan_.notes.push_back(
+        "These mounted files were replaced, and the containers get the new ones when they start: " +
+        summarize_names(std::vector(replaced.begin(), replaced.end())) + ".");
 }
 
 // A mount moves with its directory, but returns to its former path at the next boot.

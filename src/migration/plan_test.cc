@@ -75,6 +75,19 @@ TEST_CASE("migration plan: nothing but the boot may start or stop Docker") {
   CHECK(blockers_of(survey, {"/root/unlock"}).starts_with("host: docker.service is not enabled at boot"));
 }
 
+TEST_CASE("migration plan: a container that would not start again blocks both directions") {
+  using enum StartFault::Cause;
+  HostSurvey survey = survey_with_roots_in("/var/lib");
+  for (const auto cause : {kMissingPath, kOtherPath, kMissingDevice, kMissingContainer, kStoppedContainer}) {
+    survey.start_faults = {{"container", "app", cause, "subject"}};
+    CHECK(blockers_of(survey).starts_with("container app: it would not start again"));
+    CHECK(plan_rollback(survey).blockers.size() == 1);
+  }
+  survey.start_faults = {{"container", "app", kReplacedPath, "/etc/app.conf"}};
+  CHECK(blockers_of(survey) == "");
+  CHECK(join(plan_migration(survey, {}).notes, " ").contains("/etc/app.conf in app"));
+}
+
 TEST_CASE("migration plan: a mount in a volume and an attached unit block both directions") {
   HostSurvey survey = survey_with_roots_in("/var/lib");
   survey.mount_points = {"/var/lib/docker/volumes/data/_data/disk"};

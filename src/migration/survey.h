@@ -60,11 +60,27 @@ struct Expectation {
   std::vector<int64_t> answering_ports = {};  // those of them that accept a connection from the host
 };
 
+// What has changed since a running container started, so that it would not start again as it is.
+struct StartFault {
+  enum class Cause {
+    kMissingPath,
+    kOtherPath,     // What the container has mounted is elsewhere now.
+    kReplacedPath,  // What it has mounted was deleted, as when an editor saves a file.
+    kMissingDevice,
+    kMissingContainer,
+    kStoppedContainer,
+  };
+  std::string kind, name;  // of the container, or of its service
+  Cause cause = Cause::kMissingPath;
+  std::string subject;  // the path, or the other container
+};
+
 struct HostSurvey {
   std::string docker_root, docker_volumes, data_root;  // real paths
   bool has_views = false;
   std::set<std::string> volumes;  // those whose data moves
   std::vector<HostPath> paths;
+  std::vector<StartFault> start_faults;
   std::set<std::string> mount_points;   // in both roots, now or after a boot
   std::set<std::string> mount_sources;  // the paths that are mounted at boot
   std::set<std::string> unmounted;      // the mount points in fstab and in mount units that are not in use

@@ -10,6 +10,7 @@
 #include "migration/files.h"
 #include "migration/host_paths.h"
 #include "migration/host_text.h"
+#include "migration/start_faults.h"
 
 namespace panal::migration {
 
@@ -185,6 +186,7 @@ Result<HostSurvey> read_survey(const Host& host, const Journal& journal, const I
     used.trace = trace_on_host(survey, used.path);
     used.exists = may_exist(trace_path(used.path).back());
   }
+  survey.start_faults = find_start_faults(engine);
   TRYV(add_mounts(survey));
   TRY(survey.units, read_units(host));
   TRY(survey.interfaces, read_names("/sys/class/net"));
@@ -285,10 +287,12 @@ Result<HostSurvey> read_docker_survey(const Host& host, const Layout& layout, co
                                       const std::vector<std::string>& skips) {
   TRY(HostSurvey survey, read_survey(host, layout.journal, docker));
   // Only the first manager's inventory knows the skipped services.
-  std::erase_if(survey.paths, [&skips](const HostPath& used) {
-    return used.kind == "service" &&
-           std::ranges::count(skips, used.name) + std::ranges::count(skips, "service/" + used.name) > 0;
-  });
+  const auto is_of_skipped_service = [&skips](const auto& entry) {
+    return entry.kind == "service" &&
+           std::ranges::count(skips, entry.name) + std::ranges::count(skips, "service/" + entry.name) > 0;
+  };
+  std::erase_if(survey.paths, is_of_skipped_service);
+  std::erase_if(survey.start_faults, is_of_skipped_service);
   DockerRoot root{.path = survey.docker_root};
   TRY(const JsonArray volumes, read_volumes(Host::connect(layout.journal.docker_socket)));
   for (const Json& volume : volumes) root.volumes.insert(display_name(volume));

@@ -144,6 +144,25 @@ TRAITS = {
         add="systemctl disable docker.service; systemctl enable docker.socket",
         blocker="docker.service is not enabled at boot",
         remedy="systemctl enable docker"),
+    "a mounted directory that has moved": Trait(
+        add="lines /srv/old/db/file mine; idle moved -v /srv/old/db:/data; mv /srv/old /srv/new; mkdir -p /srv/old/db",
+        blocker="it mounts /srv/old/db, which is no longer what it has mounted",
+        remedy="rm -r /srv/old; mv /srv/new /srv/old",
+        check="docker exec moved grep mine /data/file",
+        remove="rm -r /srv/old"),
+    "a mounted file that an editor has replaced": Trait(
+        add="lines /srv/app.conf old; idle edited -v /srv/app.conf:/var/run/app.conf; sed -i s/old/new/ /srv/app.conf",
+        check="docker exec edited grep new /var/run/app.conf",
+        remove="rm /srv/app.conf"),
+    "a device that was renamed": Trait(
+        add="mknod /srv/ttyUSB0 c 1 3; idle radio --device /srv/ttyUSB0:/dev/ttyUSB0; mv /srv/ttyUSB0 /srv/ttyUSB1",
+        blocker="its device /srv/ttyUSB0 no longer exists",
+        remedy="mv /srv/ttyUSB1 /srv/ttyUSB0",
+        remove="rm /srv/ttyUSB0"),
+    "a shared network whose container was recreated": Trait(
+        add=f"idle vpn; docker run -d --name tunneled --network container:vpn alpine {IDLE}; docker rm -f vpn; idle vpn",
+        blocker="container tunneled: it would not start again",
+        remedy=f"docker rm -f tunneled; docker run -d --name tunneled --network container:vpn alpine {IDLE}"),
 }
 
 
