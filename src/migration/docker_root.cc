@@ -33,7 +33,7 @@ constexpr auto kDockerDirectories = std::to_array<DockerDirectory>({
     {"/swarm", "certificates|docker-state.json|raft|state.json|worker"},
     {"/tmp", "GetImageBlob*|buildkit*|containerd-mount*|docker-*[0-9]|moby-detect-rro*"},
     {"/volumes|/before-panal/volumes", "backingFsBlockDev|metadata.db"},
-    {"/volumes/*|/before-panal/volumes/*", "_data|opts.json"},
+    {"/volumes/*|/before-panal/volumes/*", "_data|_data.before-panal|opts.json"},
 });
 
 bool matches_any(std::string_view patterns, const std::string& text) {
@@ -58,7 +58,8 @@ Result<bool> is_dockers_entry(const DockerRoot& root, const DockerDirectory& kno
       std::ranges::any_of(root.used_paths,
                           [&path](const std::string& used) { return is_within(used, path); }))
     return false;
-  if (name != "_data" || root.volumes.contains(directory.substr(directory.rfind('/') + 1))) return true;
+  if (!name.starts_with("_data") || root.volumes.contains(directory.substr(directory.rfind('/') + 1)))
+    return true;
   TRY(const bool is_filled, has_data(path));
   return !is_filled;
 }

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "migration/docker_root.h"
 #include "migration/files.h"
+#include "migration/old_copies.h"
 #include "model/docker_marker.h"
 
 namespace panal::migration {
@@ -31,6 +32,7 @@ Result<> stop_docker(const Host& host, const Journal& journal, const std::vector
 
 Result<> set_docker_state_aside(const Journal& journal) {
   if (!journal.has_views) {
+    TRYV(set_old_copies_aside(journal));
     const std::string containers = journal.docker_root + "/containers";
     if (!is_same_mount(containers, journal.docker_root)) return {};
     return move_container_directories(containers, journal.set_aside_dir() + "/containers");
@@ -57,7 +59,7 @@ Result<> restore_docker_state(const Journal& journal) {
     TRYV(rename_path(aside, original));
   }
   ::rmdir(journal.set_aside_dir().c_str());
-  return {};
+  return restore_old_copies(journal);
 }
 
 // A containerd that dockerd runs itself has its socket and its data in Docker's directories.

@@ -11,7 +11,7 @@ Result<> disable_docker();
 Result<> stop_docker(const Host& host, const Journal& journal, const std::vector<std::string>& bridges,
                      const std::vector<std::string>& bridges_to_delete);
 // With views, the directories of the containers and of the volumes move as a whole. Otherwise, only Docker's
-// containers move, and other files keep their paths.
+// containers and its old copies of volumes move, and other files keep their paths.
 Result<> set_docker_state_aside(const Journal& journal);
 // It may be repeated.
 Result<> restore_docker_state(const Journal& journal);

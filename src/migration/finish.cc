@@ -4,6 +4,7 @@
 #include "migration/files.h"
 #include "migration/host_paths.h"
 #include "migration/layout.h"
+#include "migration/old_copies.h"
 #include "migration/plan.h"
 #include "migration/report.h"
 #include "migration/survey_reader.h"
@@ -56,6 +57,9 @@ Result<HostSurvey> prepare_finish(const Host& host, Journal& journal) {
   const std::string volumes = trace_path(journal.docker_dir("volumes")).back();
   for (const std::string& path : survey.mount_points)
     if (is_within(path, volumes)) journal.used_paths.insert(path);
+  TRY(const auto changed_copies, find_changed_copies(journal));
+  for (const ChangedCopy& copy : changed_copies)
+    journal.used_paths.insert(volumes + copy.directory.substr(journal.docker_dir("volumes").size()));
   TRYV(classify_remaining_files(journal));
   return survey;
 }
@@ -74,7 +78,9 @@ Result<> finish_migration(const Host& host, Journal& journal) {
   // A mount point stays, and so does a directory with other files.
   for (const std::string& path : files.directories) ::rmdir(path.c_str());
   for (const std::string& path : files.foreign)
-    if (path != journal.data_root) host.report("Keeping " + path + ", which is in use or not Docker's own");
+    if (path != journal.data_root)
+      host.report("Keeping " + path +
+                  ", which is in use, has changed since the migration, or is not Docker's own");
   TRYV(host.run({"finish", journal.containerd_socket}));
   TRYV(remove_tree(journal.staging_dir()));
   return journal.remove();

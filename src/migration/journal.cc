@@ -70,6 +70,7 @@ void fields(A& a, Journal& journal) {
   set_field(a, "Paused", journal.paused);
   set_field(a, "Volumes", journal.volumes);
   set_field(a, "CopiedVolumes", journal.copied_volumes);
+  a.opt("SwitchTime", journal.switch_time_ns);
   set_field(a, "Skipped", journal.skipped);
   set_field(a, "UsedPaths", journal.used_paths);
   a.opt("NewVolumes", journal.new_volumes);

@@ -50,7 +50,9 @@ struct Journal {
   std::set<std::string> volumes;                   // those whose data moves
   std::set<std::string> copied_volumes;            // those of them that are on another file system
   std::set<std::string> skipped;                   // as KIND/NAME
-  std::set<std::string> used_paths;                // the result of find_used_paths() when `finish` began
+  std::set<std::string> used_paths;                // what `finish` spares in Docker's root
+  // When Docker's copies of `copied_volumes` became the old ones, in Unix nanoseconds; 0: unknown.
+  int64_t switch_time_ns = 0;
   std::vector<Json> new_volumes;  // the inspect output of those that were created under Panal
 
   // What worked before the last change of the engine began.

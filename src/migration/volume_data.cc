@@ -8,13 +8,10 @@
 #include "migration/docker_state.h"
 #include "migration/files.h"
 #include "migration/host.h"
+#include "migration/old_copies.h"
 #include "migration/report.h"
 
 namespace panal::migration {
-
-static std::string docker_data(const Journal& journal, const std::string& volume) {
-  return journal.docker_dir("volumes") + "/" + volume + "/_data";
-}
 
 static std::string panal_data(const Journal& journal, const std::string& volume) {
   return journal.data_root + "/volumes/" + volume + "/_data";
@@ -43,8 +40,8 @@ static Result<> move_data(const std::string& from, const std::string& to) {
 Result<> VolumeMover::copy_ahead(const std::string& volume) {
   if (journal_.copied_volumes.insert(volume).second) TRYV(journal_.save());
   TRYV(make_dirs(journal_.data_root + "/volumes/" + volume, 0701));
-  const auto copy = copies_.try_emplace(volume, docker_data(journal_, volume), panal_data(journal_, volume),
-                                        TreeCopy::Kind::kVolume);
+  const auto copy = copies_.try_emplace(volume, docker_volume_data(journal_, volume),
+                                        panal_data(journal_, volume), TreeCopy::Kind::kVolume);
   return copy.first->second.run();
 }
 
@@ -60,11 +57,17 @@ static void unmount_docker_root(const Journal& journal) {
     ::umount2(root.c_str(), MNT_DETACH);
 }
 
+static int64_t wall_clock_ns() {
+  return std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
 Result<> VolumeMover::move_to_panal() {
+  // The last pass of a copy may miss what another program writes meanwhile.
+  journal_.switch_time_ns = wall_clock_ns();
   unmount_docker_root(journal_);
   TRYV(make_dirs(journal_.data_root + "/volumes", 0711));
   for (const std::string& volume : journal_.volumes) {
-    const std::string source = docker_data(journal_, volume);
+    const std::string source = docker_volume_data(journal_, volume);
     if (!may_exist(source)) continue;
     TRY(const bool is_filled, has_data(source));
     if (!is_filled)
@@ -89,7 +92,7 @@ static bool is_mounted_device(const std::string& data) {
 }
 
 static Result<> return_volume(const Journal& journal, const std::string& volume) {
-  const std::string source = panal_data(journal, volume), target = docker_data(journal, volume);
+  const std::string source = panal_data(journal, volume), target = docker_volume_data(journal, volume);
   const auto copy_to = [&source](const std::string& path) {
     return TreeCopy(source, path, TreeCopy::Kind::kVolume).run();
   };
@@ -150,18 +153,24 @@ static Result<std::vector<std::string>> find_stray_files(const Journal& journal,
 Result<std::vector<std::string>> find_conflicts(const Journal& journal,
                                                 const std::set<std::string>& used_paths) {
   std::vector<std::string> conflicts;
+  TRY(const auto changed_copies, find_changed_copies(journal));
+  for (const ChangedCopy& copy : changed_copies)
+    conflicts.push_back("Docker's old copy of the volume " + copy.volume +
+                        " has changed since the migration, as in " + to_utf8(copy.example) + ": move " +
+                        copy.directory + " away, and Docker gets Panal's data");
   TRY(const auto volumes, list_panal_volumes(journal));
   for (const std::string& volume : volumes) {
     TRY(const auto strays, find_stray_files(journal, volume));
     if (!strays.empty())
       conflicts.push_back("Docker would not get these files, which belong to no volume: move " +
                           summarize_names(strays) + " to another directory");
-    const std::string target = docker_data(journal, volume);
+    const std::string target = docker_volume_data(journal, volume);
     TRY(const bool has_source_data, has_data(panal_data(journal, volume)));
     TRY(const bool has_target_data, has_data(target));
     if (journal.copied_volumes.contains(volume)) {
       for (const std::string& path : used_paths)
-        if (is_within(path, target))
+        if (is_within(path, journal.docker_dir("volumes") + "/" + volume + "/_data") ||
+            is_within(path, target))
           conflicts.push_back("the volume " + volume + " would overwrite " + path +
                               ": save that directory, and remove the container or volume that mounts it");
     } else if (has_source_data && has_target_data) {
@@ -178,7 +187,7 @@ Result<> check_space_for_rollback(const Journal& journal) {
   std::map<std::string, int64_t> growth;  // by file system
   TRY(const auto volumes, list_panal_volumes(journal));
   for (const std::string& volume : volumes) {
-    const std::string source = panal_data(journal, volume), target = docker_data(journal, volume);
+    const std::string source = panal_data(journal, volume), target = docker_volume_data(journal, volume);
     if (is_real_directory(source) && !is_mounted_device(source) && !is_same_mount(source, target))
       growth[is_same_mount(target, directory) ? directory : target] +=
           std::max<int64_t>(0, tree_bytes(source) - tree_bytes(target));
@@ -193,7 +202,7 @@ Result<> check_space_for_rollback(const Journal& journal) {
 }
 
 Result<> VolumeMover::take_back(const std::string& volume) {
-  const std::string source = docker_data(journal_, volume), target = panal_data(journal_, volume);
+  const std::string source = docker_volume_data(journal_, volume), target = panal_data(journal_, volume);
   TRYV(remove_tree(source + ".partial"));
   if (exists(target + ".copied")) {
     journal_.copied_volumes.insert(volume);
@@ -216,6 +225,7 @@ Result<> VolumeMover::move_to_panal_again() {
   TRYV(check_data_root(journal_));
   unmount_docker_root(journal_);
   TRYV(check_docker_root(journal_));
+  journal_.switch_time_ns = wall_clock_ns();
   TRY(const auto volumes, list_panal_volumes(journal_));
   for (const std::string& volume : volumes) TRYV(about("volume", volume, take_back(volume)));
   TRYV(set_docker_state_aside(journal_));
@@ -235,7 +245,7 @@ Result<> move_volumes_to_docker(const Journal& journal) {
   TRYV(make_dirs(journal.docker_dir("volumes"), 0701));
   // Docker still knows a volume that was removed in Panal.
   for (const std::string& volume : journal.volumes)
-    if (const std::string data = docker_data(journal, volume); !may_exist(data)) {
+    if (const std::string data = docker_volume_data(journal, volume); !may_exist(data)) {
       TRYV(make_dirs(data, 0755));
       TRYV(restore_empty_volume(journal, volume, data));
     }

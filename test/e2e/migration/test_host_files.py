@@ -257,6 +257,32 @@ class OwnDiskTest(HostFilesCase):
         self.assertEqual(self.sh("ls /var/disk/docker"), "")
         self.sh("test -e /var/lib/panal-migration/root/node.db")
 
+    def test_files_that_only_an_old_copy_has(self):
+        self.sh("set -- /mnt/docker\n" + ADD_DISK)
+        self.host.configure_docker({"data-root": "/mnt/docker"})
+        self.host.load("alpine")
+        self.run_database()
+        volumes = "/mnt/docker/volumes"
+        for name in ("recreated", "open", "earlier"):
+            self.docker("volume", "create", name).check()
+            self.write(f"{volumes}/{name}/_data/old")
+        self.host.migrate("--data-root /var/lib/panal").check()
+        self.assertEqual(self.sh(f"find {volumes} -name _data"), "")
+
+        # Release 0.19.0 left the copies in their places, and did not record the time.
+        self.sh(f"""cd {volumes}/earlier && mv _data.before-panal _data && sed -i -E 's/,"SwitchTime":[0-9]+//' /var/lib/panal-migration/journal.json""")
+        written = [f"{volumes}/{directory}/new" for directory in ("recreated/_data", "open/_data.before-panal", "earlier/_data")]
+        self.write(*written)
+        result = self.host.migrate("back --force")
+        self.assertFails(result, "Nothing was changed", *written)
+        self.assertNotIn("volume data", result.err)
+        output = self.host.migrate("finish").check().out
+        for path in written:
+            self.assertEqual(self.sh("cat " + path), "mine\n")
+            self.assertIn(f"Keeping {path.removesuffix('/new')},", output)
+        self.assertEqual(self.sh(f"ls {volumes}").split(), ["earlier", "open", "recreated"])
+        self.check_database()
+
     def test_a_data_root_inside_dockers(self):
         self.sh("set -- /var/lib/docker\n" + ADD_DISK)
         self.host.load("alpine")
