@@ -265,9 +265,15 @@ class Agent {
     TRY(auto obstacles, find_obstacles(host_, *journal_, known, may_use_old_copies_));
     if (const auto found = find_unlock_key(string_at(request, {"UnlockKey"})); !found)
       obstacles.push_back(found.error().message);
-    const auto listed = panal ? list_changes(*panal) : fail(panal.error());
-    std::vector<std::string> changes = listed.value_or(std::vector<std::string>{});
-    if (!listed) changes.push_back("Panal cannot list the changes: " + listed.error().message);
+    std::vector<std::string> changes;
+    const auto add = [&changes](const Result<std::vector<std::string>>& listed) {
+      if (listed)
+        std::ranges::copy(*listed, std::back_inserter(changes));
+      else
+        changes.push_back("Panal cannot list the changes: " + listed.error().message);
+    };
+    add(panal ? list_changes(*panal) : fail(panal.error()));
+    if (panal && !journal_->is_follower()) add(list_lost_features(host_.panal(), scope));
     if (const auto checked = host_.run({"check-guard"}); !checked) changes.push_back(checked.error().message);
     return JsonObject{
         {"Changes", to_json(changes)},

@@ -5,6 +5,9 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "client/backups.h"
+#include "client/floating_address.h"
+#include "client/ingress.h"
 #include "migration/journal.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -104,6 +107,33 @@ Result<std::vector<std::string>> list_changes(const Inventory& panal) {
                         " has written files outside its volumes, such as " + to_utf8(file));
   }
   return changes;
+}
+
+// An earlier release lacks the route of a later feature.
+template <class T>
+static Result<T> unless_unsupported(Result<T> response) {
+  return !response && response.error().code == Code::kNotFound ? T{} : std::move(response);
+}
+
+Result<std::vector<std::string>> list_lost_features(const client::Client& panal, Scope scope) {
+  std::vector<std::string> lost;
+  if (scope == Scope::kSwarm) {
+    TRY(const AddressReport floating, unless_unsupported(client::fetch_floating_address(panal)));
+    if (!floating.address.empty())
+      lost.push_back("the floating address " + floating.address + " was set, and would no longer respond");
+  }
+  TRY(IngressSettings ingress, unless_unsupported(client::IngressSettingsApi(panal).get()));
+  ingress.is_configured = false;
+  if (ingress != IngressSettings{})
+    lost.emplace_back("the HTTP ingress was configured, and would no longer serve its sites");
+  TRY(const BackupStatus backups, unless_unsupported(client::BackupApi(panal).status()));
+  if (!backups.target.empty()) lost.emplace_back("off-site backups were set up, and would no longer run");
+  TRY(const AlertStatus alerts, unless_unsupported(client::AlertApi(panal).status()));
+  if (!alerts.channels.empty() || !alerts.heartbeat.empty())
+    lost.emplace_back("alerts were set up, and would no longer be sent");
+  TRY(const Json users, unless_unsupported(panal.get("/panal/users")));
+  if (!array_at(users, {}).empty()) lost.emplace_back("users were created, and would lose their access");
+  return lost;
 }
 
 }  // namespace panal::migration

@@ -32,6 +32,17 @@ class SwarmMigrationTest(MigrationCase):
         task = until(lambda: host.docker("ps", "-q", "-f", f"name={service}.").lines, f"{service} runs on {host.name}")[0]
         return host.exec(task, "sh", "-c", script).check().out
 
+    def check_back_lists_the_features_that_docker_lacks(self, back):
+        # The command only checks that the program exists.
+        for host in self.swarm.hosts:
+            host.sh("ln -s /bin/true /usr/sbin/keepalived").check()
+        self.manager.sh("panal swarm floating-address 10.77.0.240; panal ingress trust 10.77.0.0/24 && panal user create ana --role read").check()
+        result = self.manager.sh(back, timeout=120)
+        self.assertFails(result, "Nothing was changed", "--force")
+        for text in ("the floating address 10.77.0.240 was set", "the HTTP ingress was configured", "users were created"):
+            self.assertIn(text, result.out)
+        self.manager.sh("panal swarm floating-address off").check()
+
     def test_blockers_of_all_nodes_are_listed_together(self):
         self.manager.docker("secret", "create", "--template-driver", "golang", "templated", "-", input="slot {{.Task.Slot}}").check()
         self.create("app", "--secret", "templated", "--constraint", "node.role==worker")
@@ -55,6 +66,7 @@ class SwarmMigrationTest(MigrationCase):
         self.manager.sh(as_user.format("--skip shipper --secret templated=template"), timeout=300).check()
         self.assertEqual(self.in_task(self.worker, "app", "cat /run/secrets/templated"), "slot 1")
         self.assertFails(self.worker.sh("panal migrate back"), "run this command on node1")
+        self.check_back_lists_the_features_that_docker_lacks(as_user.format("back"))
         self.manager.sh(as_user.format("finish --force"), timeout=120).check()
         self.assertEqual([host.journal_phase() for host in self.swarm.hosts], [None, None])
         self.assertEqual(self.manager.problems(), set())
