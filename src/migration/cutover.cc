@@ -238,6 +238,21 @@ Result<> Cutover::check_nothing_was_added() const {
   return {};
 }
 
+// A job that has completed since the last reading must not run again under either engine.
+Result<> Cutover::find_completed_containers() {
+  for (const Json& container : running_) {
+    const std::string id = id_of(container);
+    TRY(const Json now, about("container", display_name(container), docker_.containers().inspect_raw(id)));
+    if (!has_completed(now)) continue;
+    journal_.running.erase(id);
+    journal_.paused.erase(id);
+    journal_.stopped.insert(id);
+    std::erase_if(journal_.working_containers,
+                  [&id](const Expectation& expected) { return expected.id == id; });
+  }
+  return {};
+}
+
 Result<> Cutover::read_final_state() {
   for (const Json& container : running_) final_[id_of(container)];
   TRYV(for_each_container(running_, [this](const Json& container) -> Result<> {
@@ -260,6 +275,7 @@ Result<> Cutover::stop_containers() {
   const bool needs_panal = std::ranges::any_of(
       running_, [this](const Json& container) { return !files_.at(id_of(container)).has_layer_directory(); });
   if (!needs_panal) TRYV(host_.run({"stop-panal"}));
+  TRYV(find_completed_containers());
   journal_.has_stopped = true;
   TRYV(journal_.save());
   host_.report("Stopping the containers");
@@ -398,19 +414,29 @@ Result<> Cutover::create_services(const JsonObject& registry_auth) {
 }
 
 Result<> Cutover::start_containers(Duration timeout) {
-  if (running_.empty()) return {};
+  JsonArray to_start;
+  std::ranges::copy_if(running_, std::back_inserter(to_start),
+                       [this](const Json& container) { return journal_.running.contains(id_of(container)); });
+  if (to_start.empty()) return {};
   host_.report("Starting the containers");
-  return migration::start_containers(host_.panal(), running_, timeout);
+  return migration::start_containers(host_.panal(), to_start, timeout);
+}
+
+static Result<> pause_unless_completed(const client::Client& engine, const std::string& id) {
+  auto paused = engine.containers().pause(id);
+  return paused || !has_completed(engine.containers().inspect_raw(id).value_or(nullptr)) ? paused
+                                                                                         : Result<>{};
 }
 
 Result<> Cutover::verify(Duration timeout) {
   host_.report("Waiting until everything that worked before works again");
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   if (swarm_) TRYV(swarm_->await_services(timeout));
-  TRYV(as_result(await_containers(host_.panal(), journal_.working_containers,
+  TRYV(as_result(await_containers(host_, host_.panal(), journal_.working_containers,
                                   deadline - std::chrono::steady_clock::now())));
   for (const Json& container : running_)
-    if (journal_.paused.contains(id_of(container))) TRYV(host_.panal().containers().pause(id_of(container)));
+    if (journal_.paused.contains(id_of(container)))
+      TRYV(pause_unless_completed(host_.panal(), id_of(container)));
   if (swarm_) TRYV(swarm_->restore_paused_nodes());
 
   TRY(const Inventory panal, read_inventory(host_.panal(), options_.scope));

@@ -48,6 +48,7 @@ class Cutover {
   Result<> copy_images();
   Result<> copy_secrets();
   Result<> pause_swarm();
+  Result<> find_completed_containers();
   Result<> read_final_state();
   Result<> check_nothing_was_added() const;
   Result<> import_networks() const;
@@ -61,7 +62,7 @@ class Cutover {
   const client::Client docker_;
   Inventory inventory_;
   std::set<std::string> matched_skips_;
-  JsonArray running_;                  // the containers to start, as they were before the stop
+  JsonArray running_;                  // the containers that ran, as they were before the stop
   std::map<std::string, Json> final_;  // their inspect output after the stop, by ID
   HostSurvey survey_;
   HostPlan plan_;

@@ -103,8 +103,10 @@ static std::string last_log_line(const client::Client& engine, const std::string
                                     : "; its log ends with: " + to_utf8(trim(text.substr(start + 2, 300)));
 }
 
+enum class Fulfillment { kRuns, kCompleted };
+
 // Removes the ports that have answered from `expected`, so that each gets only one connection.
-static Result<> check_expectation(const client::Client& engine, Expectation& expected) {
+static Result<Fulfillment> check_expectation(const client::Client& engine, Expectation& expected) {
   const std::string subject = "container " + expected.name;
   const auto inspected = engine.containers().inspect_raw(expected.id);
   if (!inspected && inspected.error().code == Code::kNotFound)
@@ -113,6 +115,9 @@ static Result<> check_expectation(const client::Client& engine, Expectation& exp
   if (const std::string error = string_at(container, {"State", "Error"});
       !error.empty() && !is_active(container))
     return fail(Code::kUnavailable, kPermanentFailure, subject + " does not start: " + error);
+  // A job differs from a server only in that it has shown no sign of serving.
+  if (has_completed(container) && !expected.is_healthy && expected.ports.empty())
+    return Fulfillment::kCompleted;
   if (string_at(container, {"State", "Status"}) != "running") {
     Error error{Code::kUnavailable, subject + " has exited with code " +
                                         string_at(container, {"State", "ExitCode"}) +
@@ -135,19 +140,26 @@ static Result<> check_expectation(const client::Client& engine, Expectation& exp
   if (!expected.answering_ports.empty())
     return fail(Code::kUnavailable, subject + " cannot be reached through its published port " +
                                         std::to_string(expected.answering_ports[0]));
-  return uptime_of(container) < kSettleTime ? fail(Code::kUnavailable, subject + " keeps restarting")
-                                            : Result<>{};
+  if (uptime_of(container) < kSettleTime) return fail(Code::kUnavailable, subject + " keeps restarting");
+  return Fulfillment::kRuns;
 }
 
 // The others may merely be starting when one fails permanently, so they are then not reported.
-std::vector<std::string> await_containers(const client::Client& engine, std::vector<Expectation> expectations,
-                                          Duration timeout) {
+std::vector<std::string> await_containers(const Host& host, const client::Client& engine,
+                                          std::vector<Expectation> expectations, Duration timeout) {
   std::vector<std::string> failed, pending;
+  std::set<std::string> completed;
   const auto ended = retry_until(std::max(timeout, 2 * kSettleTime), [&]() -> Result<> {
     pending.clear();
-    for (Expectation& expected : expectations)
-      if (const auto checked = check_expectation(engine, expected); !checked)
+    for (Expectation& expected : expectations) {
+      const auto checked = check_expectation(engine, expected);
+      if (!checked)
         (checked.error().is(kPermanentFailure) ? failed : pending).push_back(checked.error().message);
+      else if (*checked == Fulfillment::kCompleted && completed.insert(expected.id).second)
+        host.report(
+            "WARNING: container " + expected.name +
+            " has run again and exited with code 0, as a job does. If it should keep running, see its log.");
+    }
     return pending.empty() || !failed.empty() ? Result<>{} : fail(Code::kUnavailable, "");
   });
   return ended ? failed : pending;

@@ -15,8 +15,9 @@ std::vector<Expectation> find_working_containers(const JsonArray& containers);
 // Returns their names.
 std::set<std::string> find_working_services(const SwarmInventory& swarm);
 // These describe what still does not work after the timeout, or once a container fails permanently.
-std::vector<std::string> await_containers(const client::Client& engine, std::vector<Expectation> expectations,
-                                          Duration timeout);
+// A job that completes gets only a warning.
+std::vector<std::string> await_containers(const Host& host, const client::Client& engine,
+                                          std::vector<Expectation> expectations, Duration timeout);
 std::vector<std::string> await_services(const client::Client& engine, const std::set<std::string>& names,
                                         Duration timeout);
 

@@ -32,6 +32,11 @@ bool is_task_container(const Json& container) {
 
 bool is_active(const Json& container) { return bool_at(container, {"State", "Running"}); }
 
+bool has_completed(const Json& container) {
+  return string_at(container, {"State", "Status"}) == "exited" &&
+         int_at(container, {"State", "ExitCode"}) == 0;
+}
+
 std::vector<std::string> required_containers(const Json& container) {
   std::vector<std::string> references;
   for (const char* key : {"NetworkMode", "PidMode", "IpcMode"})

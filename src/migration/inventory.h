@@ -42,6 +42,8 @@ const Json* find_by_id(const JsonArray& objects, const std::string& id);
 bool is_task_container(const Json& container);
 // Whether the container runs, is paused or waits for a restart.
 bool is_active(const Json& container);
+// Whether the container has exited with 0, and its restart policy leaves it at that.
+bool has_completed(const Json& container);
 // Returns the IDs or names of the containers that must run when this one starts.
 std::vector<std::string> required_containers(const Json& container);
 // Includes those of tasks.

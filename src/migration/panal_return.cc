@@ -74,7 +74,7 @@ Result<std::vector<std::string>> return_to_panal(const Host& host, Journal& jour
   TRYV(journal.advance(journal.is_follower() ? Phase::kFollowing : Phase::kMigrated));
   if (!started) return std::vector{started.error().message};
   std::vector<std::string> faults = await_services(host.panal(), journal.working_services, timeout);
-  std::ranges::move(await_containers(host.panal(), journal.working_containers, timeout),
+  std::ranges::move(await_containers(host, host.panal(), journal.working_containers, timeout),
                     std::back_inserter(faults));
   return faults;
 }

@@ -195,7 +195,7 @@ Result<> Rollback::start_docker(const std::string& unlock_key, Duration timeout)
   if (can_return_to_panal(journal_) && !journal_.is_manager && !journal_.is_follower()) {
     host_.report("Waiting until everything that worked before works again");
     TRY(const Inventory docker, read_inventory(docker_, Scope::kHost));
-    if (const auto faults = await_containers(docker_, expect_in_docker(docker.containers), timeout);
+    if (const auto faults = await_containers(host_, docker_, expect_in_docker(docker.containers), timeout);
         !faults.empty())
       return fail(Code::kUnavailable, "under Docker, " + join(faults, "; ") +
                                           "\nTo go back although a container fails, first stop it in Panal.");
@@ -280,7 +280,7 @@ Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
     TRY(const SwarmInventory swarm, read_swarm(docker_));
     add(find_misplaced_services(swarm, journal_.last_placements));
   }
-  add(await_containers(docker_, expectations, timeout));
+  add(await_containers(host_, docker_, expectations, timeout));
   TRY(const HostSurvey after, read_survey(host_, journal_, docker));
   add(find_losses(survey_, after));
 
@@ -291,7 +291,8 @@ Result<std::vector<std::string>> Rollback::verify(Duration timeout) {
                                                  !journal_.paused.contains(id) &&
                                                  std::ranges::count(expectations, id, &Expectation::id) == 0)
       others.push_back({.id = id, .name = display_name(container)});
-  for (const std::string& fault : await_containers(docker_, others, 0s)) host_.report("WARNING: " + fault);
+  for (const std::string& fault : await_containers(host_, docker_, others, 0s))
+    host_.report("WARNING: " + fault);
   return faults;
 }
 

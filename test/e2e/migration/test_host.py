@@ -129,6 +129,7 @@ class AutomaticRollbackTest(HostCase):
         failures = {
             "is not healthy": ("--health-cmd", IS_DOCKER, "--health-interval", "100ms", "alpine", *shlex.split(IDLE)),
             "has exited with code 7; its log ends with: no good": ("alpine", "sh", "-c", f"{IS_DOCKER} || {{ echo no good; exit 7; }}; trap exit TERM; sleep 600 & wait"),
+            "has exited with code 0": ("-p", "80", "alpine", "sh", "-c", f"{IS_DOCKER} || exit 0; httpd; trap exit TERM; sleep 600 & wait"),
             "does not listen on port 80": ("-p", "80", "alpine", "sh", "-c", f"{IS_DOCKER} && httpd; trap exit TERM; sleep 600 & wait"),
         }
         for message, arguments in failures.items():
@@ -142,7 +143,18 @@ class AutomaticRollbackTest(HostCase):
                 self.assertEqual(self.shell("db", "cat /data/file"), message + "\n")
                 self.docker("rm", "-f", "app").check()
         self.check_a_closed_port_and_a_lost_container()
-        self.host.migrate().check()
+        self.check_jobs_may_complete()
+
+    def check_jobs_may_complete(self):
+        for name in ("job", "paused"):
+            self.docker("run", "-d", "--name", name, "alpine", "sh", "-c", f"{IS_DOCKER} || exit 0; trap exit TERM; sleep 600 & wait").check()
+        self.docker("pause", "paused").check()
+        # This one completes while Panal's first daemon stops, after the last inventory.
+        self.docker("run", "-d", "--name", "early", "-v", "data:/data", "alpine", "sh", "-c", "echo run >> /data/runs; trap exit TERM; sleep 600 & wait").check()
+        hook = "[Service]\nExecStopPost=-sh -c '! grep -q switching /var/lib/panal-migration/journal.json || timeout 20 docker stop early'\n"
+        self.host.sh("install -D -m 644 /dev/fd/0 /etc/systemd/system/panal.service.d/early.conf && systemctl daemon-reload", input=hook).check()
+        self.assertIn("WARNING: container job has run again and exited with code 0", self.host.migrate().check().out)
+        self.assertEqual((self.host.engine_name(), self.host.is_running("early"), self.shell("db", "cat /data/runs")), ("Panal", False, "run\n"))
 
     def check_a_closed_port_and_a_lost_container(self):
         drop_in = "/etc/systemd/system/docker.service.d/remove.conf"
