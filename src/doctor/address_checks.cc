@@ -74,7 +74,9 @@ AddressReport judge_floating_address(const Store& store, const WorkloadFindings&
     if (store.node(id)->state == NodeState::kDown) report.down.push_back(display_name(*store.node(id)));
   if (const std::string sites = list_standalone_sites(store, findings.standalone_sites); !sites.empty())
     report.warnings.push_back(
-        "the sites of standalone containers respond at the address only while their node holds it: " + sites);
+        "the sites and ports of standalone containers respond at the address only while their node holds "
+        "it: " +
+        sites);
   const std::string unserved = list_unserved_sites(store, findings);
   const auto conclude = [&](WorkloadState state, const std::string& text) {
     report.state = state;
@@ -133,18 +135,20 @@ static Problem failing_address_candidate(const Node& node, const AddressFacts& f
   return problem;
 }
 
-// This is only a hint, because the sites' names may lead to their nodes' own addresses.
+// This is only a hint, because clients may use the nodes' own addresses.
 static void check_standalone_sites(const Store& store, const WorkloadFindings& findings,
                                    const AddressReport& verdict, DoctorReport& report) {
   const std::string names = list_unserved_sites(store, findings);
   if (names.empty()) return;
-  report.hints.push_back({.kind = ProblemKind::kStandaloneSites,
-                          .message = fmt::format("The floating address {} is on {}, so it does not serve the "
-                                                 "sites of these standalone containers: {}.",
-                                                 verdict.address, verdict.holders[0], names),
-                          .fix = "Run them as services, or point their names to their nodes' own addresses.",
-                          .commands = {"panal ingress ls"},
-                          .object = "swarm"});
+  report.hints.push_back(
+      {.kind = ProblemKind::kStandaloneSites,
+       .message = fmt::format("The floating address {} is on {}, so it does not serve the "
+                              "sites and published ports of these standalone containers: {}.",
+                              verdict.address, verdict.holders[0], names),
+       .fix = "Run them as services, or point their names and port forwardings to their nodes' own "
+              "addresses. On its node, \"panal port NAME\" lists a container's ports.",
+       .commands = {"panal ingress ls"},
+       .object = "swarm"});
 }
 
 void check_floating_address(const Store& store, const WorkloadFindings& findings, DoctorReport& report) {

@@ -49,7 +49,8 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
   CHECK(problems({{"a", kHolder}, {"b", kStandby}}).empty());
   sites["b"] = {"wiki"};
   CHECK(problems({{"a", kHolder}, {"b", kStandby}}) ==
-        "hint: The floating address 192.168.7.240 is on a, so it does not serve the sites of these "
+        "hint: The floating address 192.168.7.240 is on a, so it does not serve the sites and published "
+        "ports of these "
         "standalone containers: wiki on b.");
 
   store.nodes["a"].state = NodeState::kDown;
@@ -59,6 +60,34 @@ TEST_CASE("doctor: the floating address needs exactly one holder") {
   CHECK(problems({}) == "The floating address 192.168.7.240 has no holder: a is down, b is drained.");
   store.cluster.restore_holds[kRehearsalHold];
   CHECK(problems({}).empty());
+}
+
+TEST_CASE("doctor: the hint about the floating address names the published ports on other nodes") {
+  Store store;
+  store.cluster.floating_address = FloatingAddress{"192.168.7.240", "192.168.7.0/24", 240};
+  ReportedFacts facts;
+  for (const std::string id : {"a", "b"}) {
+    Node& node = store.nodes[id];
+    node.meta.id = node.description.hostname = id;
+    node.state = NodeState::kReady;
+    NodeFacts reported;
+    reported.floating_address =
+        AddressFacts{"192.168.7.240", id == "a" ? AddressRole::kHolder : AddressRole::kStandby};
+    for (const char* name : {"db", "plex", "vpn"}) {
+      ContainerFacts& container = reported.containers.emplace_back();
+      container.id = container.name = name;
+      container.status = ContainerStatus::kRunning;
+    }
+    reported.containers[1].published_ports = {80, 443};
+    reported.containers[2].publishes_other_protocols = true;
+    facts.record(id, reported);
+  }
+  const ServedPorts served;
+  DoctorReport report;
+  check_floating_address(store, collect_findings(store, {facts, served}, {}, {}), report);
+  REQUIRE(report.hints.size() == 1);
+  CHECK(report.hints[0].message.ends_with(
+      "containers: plex (publishes its 80/tcp, 443/tcp) on b, vpn (publishes its UDP or SCTP ports) on b."));
 }
 
 }  // namespace panal

@@ -1,8 +1,10 @@
 #include "swarm/verdict/findings.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 
+#include "base/text.h"
 #include "model/cluster_state.h"
 #include "model/status_report.h"
 #include "swarm/scheduler/local_volume_records.h"
@@ -78,6 +80,19 @@ static void collect_container_findings(const Store& store, const ReportedFacts& 
         {node->meta.id, display_name(*node), node->state == NodeState::kDown, *container});
 }
 
+// Returns its name with its published ports, or an empty string if it has neither such ports nor routes. The
+// facts have only the TCP ports inside the container.
+static std::string describe_node_bound_container(const ContainerFacts& container) {
+  constexpr size_t kMaxNamedPorts = 4;
+  std::vector<std::string> ports;
+  for (const uint16_t port : container.published_ports | std::views::take(kMaxNamedPorts))
+    ports.push_back(std::to_string(port) + "/tcp");
+  if (container.published_ports.size() > kMaxNamedPorts || container.publishes_other_protocols)
+    ports.emplace_back(ports.empty() ? "UDP or SCTP ports" : "more");
+  if (!ports.empty()) return container.name + " (publishes its " + join(ports, ", ") + ")";
+  return container.routed_ports.empty() && !container.has_external_route ? "" : container.name;
+}
+
 static void collect_address_findings(const Store& store, const ReportedFacts& facts,
                                      WorkloadFindings& findings) {
   // Former candidates report for a moment, too.
@@ -91,8 +106,9 @@ static void collect_address_findings(const Store& store, const ReportedFacts& fa
       findings.floating_address[id] = *reported->floating_address;
     if (!store.cluster.floating_address) continue;
     for (const ContainerFacts& container : reported->containers)
-      if ((!container.routed_ports.empty() || container.has_external_route) && ++site_count <= kMaxSites)
-        findings.standalone_sites[id].push_back(container.name);
+      if (std::string entry = describe_node_bound_container(container);
+          !entry.empty() && ++site_count <= kMaxSites)
+        findings.standalone_sites[id].push_back(std::move(entry));
   }
 }
 
