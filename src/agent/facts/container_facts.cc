@@ -112,6 +112,9 @@ std::optional<ContainerFacts> make_container_facts(const Container& c, const lif
 
   const std::set<uint16_t> published = host_published_ports(c);
   facts.published_ports.assign(published.begin(), published.end());
+  // FactObserver narrows this down if it knows the listeners.
+  facts.publishes_other_protocols =
+      std::ranges::any_of(c.ports, [](const PublishedPort& port) { return port.protocol != "tcp"; });
   facts.routed_ports.assign(routed_ports.begin(), routed_ports.end());
   return facts;
 }

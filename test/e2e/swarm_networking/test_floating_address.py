@@ -167,7 +167,10 @@ class FloatingAddressTest(FloatingAddressCase):
         run_routed(other, "away", "away.test")
         self.wait_problem(f"standalone containers: away on {other.name}.", among="Hints")
         self.assertIn("it does not serve away on", self.set_address(ADDRESS))
-        other.docker("rm", "-f", "away").check()
+        other.docker("run", "-d", "--name", "plex", "-p", "32400:3000", "echo").check()
+        other.docker("run", "-d", "--name", "vpn", "-p", "51820:51820/udp", "echo").check()
+        self.wait_problem(f"plex (publishes its 3000/tcp) on {other.name}, vpn (publishes its UDP or SCTP ports) on {other.name}.", among="Hints")
+        other.docker("rm", "-f", "away", "plex", "vpn").check()
         host.docker("rm", "-f", "other-proxy").check()
 
         host.docker("run", "-d", "--name", "port-user", "-p", "2001:3000", "echo").check()
