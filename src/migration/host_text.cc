@@ -92,9 +92,9 @@ static bool is_docker_unit(const std::string& word) {
 static std::vector<std::string> find_unit_arguments(const std::vector<std::string>& words) {
   for (auto word = words.begin(); word != words.end(); ++word) {
     const std::span rest(word + 1, words.end());
-    // The program may be in a variable of the same name.
+    // The program may be in a variable of the same name, or have a prefix of systemd's.
     std::string program = lower(program_name(*word));
-    std::erase(program, '$');
+    program.erase(0, program.find_first_not_of("$-+!@\\"));
     const std::span name(&program, 1);
     if (has_word(name, {"echo", "printf", "logger", "description"})) break;
     if (word->contains("/init.d/")) return {program_name(*word)};

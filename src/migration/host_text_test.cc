@@ -42,6 +42,7 @@ TEST_CASE("migration text: the commands that use Docker's unit") {
       CAPTURE(text);
       CHECK(parse_job("", text).uses_docker_unit);
     }
+  CHECK(parse_job("", "ExecStartPost=-+systemctl restart docker").uses_docker_unit);
   CHECK(parse_job("", "[Unit]\nConflicts=docker.service").uses_docker_unit);
   for (const char* text :
        {"# systemctl stop docker", "systemctl stop nginx; docker ps", "docker stop db",

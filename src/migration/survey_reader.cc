@@ -216,8 +216,8 @@ static Result<std::vector<HostJob>> read_jobs(const HostSurvey& survey) {
   const auto add = [&](const std::string& file) -> Result<> {
     std::error_code error;
     const std::string real = trace_path(file).back();
-    if (is_file_of_engine(real) || std::filesystem::file_size(file, error) > kMaxJobBytes ||
-        !read_files.insert(real).second)
+    if (is_file_of_engine(file) || is_file_of_engine(real) ||
+        std::filesystem::file_size(file, error) > kMaxJobBytes || !read_files.insert(real).second)
       return {};
     TRY(const std::string text, read_file(file, kMaxJobBytes));
     if (text.contains('\0')) return {};

@@ -150,7 +150,7 @@ class AutomaticRollbackTest(HostCase):
             self.docker("run", "-d", "--name", name, "alpine", "sh", "-c", f"{IS_DOCKER} || exit 0; trap exit TERM; sleep 600 & wait").check()
         self.docker("pause", "paused").check()
         # This one completes while Panal's first daemon stops, after the last inventory.
-        self.docker("run", "-d", "--name", "early", "-v", "data:/data", "alpine", "sh", "-c", "echo run >> /data/runs; trap exit TERM; sleep 600 & wait").check()
+        self.docker("run", "-d", "--name", "early", "-v", "data:/data", "alpine", "sh", "-c", "echo run >> /data/runs; trap 'exit 0' TERM; sleep 600 & wait").check()
         hook = "[Service]\nExecStopPost=-sh -c '! grep -q switching /var/lib/panal-migration/journal.json || timeout 20 docker stop early'\n"
         self.host.sh("install -D -m 644 /dev/fd/0 /etc/systemd/system/panal.service.d/early.conf && systemctl daemon-reload", input=hook).check()
         self.assertIn("WARNING: container job has run again and exited with code 0", self.host.migrate().check().out)
