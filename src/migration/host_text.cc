@@ -114,8 +114,22 @@ static bool sets_variable(std::string_view command) {
           has_word({words.data(), 1}, {"for", "declare", "export", "local", "readonly"}));
 }
 
+// `directory` is the working directory, which a command may change.
+static void add_paths(const std::vector<std::string>& words, std::string& directory,
+                      std::set<std::string>& paths) {
+  for (size_t i = 0; i < words.size(); ++i) {
+    // A prefix of systemd's may precede a program.
+    const std::string word = words[i].substr(std::min(words[i].find_first_not_of("-+!@"), words[i].size()));
+    if (word.starts_with("./")) paths.insert(clean_absolute_path(directory + "/" + word));
+    if (!word.starts_with('/')) continue;
+    paths.insert(clean_absolute_path(word));
+    if (i > 0 && has_word({&words[i - 1], 1}, {"cd", "WorkingDirectory"})) directory = word;
+  }
+}
+
 HostJob parse_job(const std::string& file, std::string_view text) {
   HostJob job{.file = file};
+  std::string directory = file.substr(0, file.rfind('/'));
   bool has_variable_unit = false, has_docker_value = false;
   for (const std::string& line : logical_lines(text)) {
     if (line.starts_with('#')) continue;
@@ -123,11 +137,7 @@ HostJob parse_job(const std::string& file, std::string_view text) {
       // This turns ${NAME} into $NAME.
       for (size_t at; (at = command.find("${")) != std::string::npos;) command.erase(at + 1, 1);
       const std::vector<std::string> words = split_at_any(command, " \t\"'=:,()[]{}`<>*");
-      for (const std::string& word : words)
-        // A prefix of systemd's Exec directives may precede a program.
-        if (const size_t start = word.find_first_not_of("-+!@");
-            start != std::string::npos && word[start] == '/')
-          job.paths.insert(clean_absolute_path(word.substr(start)));
+      add_paths(words, directory, job.paths);
       for (const std::string& unit : find_unit_arguments(words)) {
         job.uses_docker_unit |= is_docker_unit(unit);
         has_variable_unit |= unit.starts_with('$');

@@ -57,6 +57,8 @@ TEST_CASE("migration text: the commands that use Docker's unit") {
 
 TEST_CASE("migration text: the paths that a job names") {
   CHECK(parse_job("", "FROM=\"/mnt/docker/volumes/\"").paths.contains("/mnt/docker/volumes"));
+  CHECK(parse_job("/etc/crontab", "@daily root cd /opt && ./backup").paths.contains("/opt/backup"));
+  CHECK(parse_job("/opt/backup", ". ./common.sh").paths.contains("/opt/common.sh"));
   CHECK(parse_job("", "ExecStartPost=-/root/mounted.sh").paths.contains("/root/mounted.sh"));
 }
 

@@ -292,10 +292,10 @@ void HostPlanner::check_bound_units() {
 // Whatever starts such a Docker may first provide the containers' data.
 void HostPlanner::check_boot() {
   if (!survey_.does_docker_start_at_boot)
-    block("host: docker.service is not enabled at boot, but Panal would start the containers at every boot",
-          "if they must wait for a disk, add RequiresMountsFor= with its path in 'systemctl edit docker', "
-          "which Panal inherits. "
-          "Then run 'systemctl enable docker', with WantedBy=multi-user.target in that unit");
+    block(
+        "host: docker.service is not enabled at boot, but Panal would start the containers at every boot",
+        "run 'systemctl enable docker', with WantedBy=multi-user.target in that unit. If the containers must "
+        "wait for a disk, first add RequiresMountsFor= with 'systemctl edit docker', which Panal inherits");
 }
 
 // A value is never printed, because it may have a password.
@@ -348,9 +348,8 @@ void HostPlanner::check_jobs() {
   }
   plan_.notes.emplace_back(
       "'systemctl start', 'stop' and 'restart docker' no longer affect the containers. Crontabs, system "
-      "units, hooks and "
-      "their scripts were searched for such commands. Other scripts, users' units and other machines were "
-      "not checked.");
+      "units, hooks and their scripts were searched for such commands. Other scripts, users' units and "
+      "other machines were not checked.");
 }
 
 // Without its rules, Docker serves a port through a proxy, which the INPUT chain filters.

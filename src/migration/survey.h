@@ -37,7 +37,7 @@ struct HostUnit {
 struct HostJob {
   std::string file;
   bool uses_docker_unit = false;     // It controls that unit or its socket, or asks for their state.
-  std::set<std::string> paths = {};  // the absolute ones that it names
+  std::set<std::string> paths = {};  // those that it names, as absolute ones
 };
 
 // A file that restores Docker's chains at boot.

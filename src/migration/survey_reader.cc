@@ -21,8 +21,8 @@ static constexpr std::array kJobPatterns = {
     "{/etc/{,ana}crontab,/etc/cron.*/*,/var/spool/cron/{,*tabs/}*}",
     "{/etc,/usr/local/lib,/usr/lib,/lib}/systemd/{system/*.service,system/*.service.d/*.conf,system-sleep/*}",
     "/etc/{rc.local,rc.d/rc.local,init.d/*,udev/rules.d/*.rules,logrotate.d/*,letsencrypt/renewal-hooks/*/*}",
-    "/etc/{network/interfaces{,.d/*},network/if-*.d/*,NetworkManager/dispatcher.d/*,networkd-dispatcher/*.d/"
-    "*}",
+    "/etc/network/{interfaces,interfaces.d/*,if-*.d/*}",
+    "/etc/{NetworkManager/dispatcher.d/*,networkd-dispatcher/*.d/*}",
     "/etc/monit/{monitrc,conf.d/*,conf-enabled/*}",
 };
 
@@ -200,7 +200,7 @@ static bool is_local_script_candidate(const std::string& path) {
   if (is_within(real, "/usr") && !is_within(real, "/usr/local")) return false;
   return std::filesystem::is_regular_file(real, error) &&
          std::filesystem::file_size(real, error) <= kMaxJobBytes &&
-         (real.ends_with(".sh") || ::access(real.c_str(), X_OK) == 0);
+         (real.ends_with(".sh") || real.ends_with(".py") || ::access(real.c_str(), X_OK) == 0);
 }
 
 // The engines' own files name their units and their roots.
