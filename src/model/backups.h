@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "model/backup_coverage.h"
 #include "model/enum_names.h"
 
 namespace panal {
@@ -75,6 +76,15 @@ inline bool from_name(std::string_view name, DataLoss& loss) {
 // Returns a predicate, such as "has become empty".
 std::string_view describe(DataLoss loss);
 
+// Why the last copy of a vanished item is kept without a report. See recovery/backups/loss_report.h.
+enum class SupersededBy { kNothing, kContent, kRestore, kLabel };
+inline constexpr std::array<std::string_view, 4> kSupersededByNames = {"", "content", "restore", "label"};
+inline std::string_view name_of(SupersededBy cause) { return kSupersededByNames[static_cast<size_t>(cause)]; }
+inline bool from_name(std::string_view name, SupersededBy& cause) {
+  if (!find_enum(kSupersededByNames, name, cause)) cause = SupersededBy::kNothing;
+  return true;
+}
+
 // A volume, a bind mount or an image in a backup.
 struct BackupItem {
   BackupKind kind = BackupKind::kLocalVolume;
@@ -100,12 +110,17 @@ struct BackupItem {
   bool is_uncovered = false;             // A restore lists it only because a surviving node has it.
   std::string real_path;                 // set if the host path has a symbolic link
   std::vector<ParentDirectory> parents;  // of the host path, the nearest first
+  bool is_anonymous = false;             // Its container has created the volume, and it has a random name.
+  bool is_spool = false;                 // Its label says that the files are only passing through.
+  SupersededBy superseded_by = SupersededBy::kNothing;
 
   // Whether several nodes can have different items of this name.
   bool is_per_node() const {
     return kind == BackupKind::kLocalVolume || kind == BackupKind::kBind || is_node_image;
   }
   bool has_vanished() const { return loss != DataLoss::kNone; }
+  bool is_superseded() const { return superseded_by != SupersededBy::kNothing; }
+  bool is_lost() const { return has_vanished() && !is_superseded(); }
   bool has_copy() const { return !copy.snapshot.empty(); }
   // Whether the copy has anything that could be lost.
   bool has_data() const;
@@ -251,7 +266,11 @@ struct RestoreState {
   std::vector<std::string> notes;  // what else the user should know
   bool is_rehearsal = false;
   bool is_rollback = false;  // The user has chosen the backup, so it also replaces newer data.
+  // The items that the user has chosen over another copy, and over the data that their node has.
+  std::vector<std::string> chosen_ids, replacing_ids;
 
+  bool is_chosen(const BackupItem& item) const;
+  bool replaces_data(const BackupItem& item) const;
   // A node that has no successor does not count.
   bool has_ended() const;
 };
@@ -264,7 +283,8 @@ struct BackupStatus {
   WallTime next;  // when a backup is due
   BackupState state;
   RestoreState restore;
-  bool includes_binds = false, pauses_writers = false;
+  BackupCoverage coverage;
+  bool pauses_writers = false;
 };
 
 // ---- Requests
@@ -274,46 +294,6 @@ struct BackupLocation {
   std::string target;
   std::string credentials;  // the content of the user's file
   std::string key;
-};
-
-// Empty fields keep their values.
-struct BackupSetup {
-  BackupLocation location;  // With a key, the target's backups are continued.
-  std::string keep, schedule, time_zone;
-  std::string bind_mounts;  // "all" or "labeled"
-  std::string consistency;  // "pause" or "live"
-};
-
-struct BackupSetupResult {
-  std::string key;  // only for the first target
-  std::vector<std::string> warnings, uncovered;
-};
-
-// Selects a backup, and in it what to restore.
-struct BackupSelection {
-  BackupLocation location;
-  std::string id;
-  WallTime before;         // Without an ID, the newest backup up to this time is selected; zero: any time.
-  std::string name, node;  // of a volume or a bind mount
-  std::string new_name;    // to which it is restored
-  std::string path;        // of a file in it
-  std::string listen, advertise, data_path;  // for a whole swarm, as in `swarm init`
-  std::string destination;                   // the node to restore on
-  bool includes_group = false;               // The other items of the same owners are restored, too.
-  std::vector<std::string> survivors;        // the names of the nodes that will return with their data
-  bool is_rehearsal = false;
-};
-
-struct VolumeRestoreResult {
-  std::string name, node;
-  WallTime time;
-  std::string saved_as;  // the snapshot or volume that has the previous data
-  std::string warning;   // what the restored files lack
-};
-
-struct ItemsRestoreResult {
-  std::vector<VolumeRestoreResult> items;
-  std::vector<std::string> notes;
 };
 
 // Names the items to forget, or the backups to delete.

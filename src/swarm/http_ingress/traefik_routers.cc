@@ -100,10 +100,14 @@ static Result<std::vector<RouterEntry>> take_router_entries(TraefikOptions& rout
   return entries;
 }
 
+static std::string tls_options_name(const std::string& reference) {
+  return reference.empty() ? "default" : lower(reference.substr(0, reference.find('@')));
+}
+
 // Traefik's TLS options may require client certificates, which the proxy cannot.
 static Result<> check_tls_options(const std::string& reference, const TraefikInstance& instance,
                                   HttpRoute& route) {
-  const std::string name = reference.empty() ? "default" : lower(reference.substr(0, reference.find('@')));
+  const std::string name = tls_options_name(reference);
   TraefikOptions options = traefik_options_below(instance.options(), "tls.options." + name + ".");
   if (options.empty() && name != "default" && !instance.options().contains("tls.options." + name))
     return fail(Code::kInvalid, "no imported file defines tls.options " + quote_label_text(reference));
@@ -194,8 +198,7 @@ static Result<> take_router_rule(TraefikOptions& router, const TraefikInstance& 
   TraefikRule rule = parse_traefik_rule(text, syntax.empty() ? instance.rule_syntax() : syntax);
   route.matches = std::move(rule.matches);
   parsed.gap = rule.gap;
-  if (rule.gap == RuleGap::kInvalidHost && !has_import_version2(instance.options()))
-    parsed.gap = RuleGap::kHosts;
+  if (rule.gap == RuleGap::kInvalidHost && !instance.facts().has_version2) parsed.gap = RuleGap::kHosts;
   // With its configuration known, all routers compete as in Traefik.
   route.has_explicit_priority = priority.value_or(0) != 0 || instance.is_known();
   // If the priority is unknown, the router's 503 must win.
@@ -265,6 +268,20 @@ static std::vector<ParsedRouter> parse_router(const std::string& name, const Rou
     route.serves_https = !route.has_explicit_tls && is_protected(route);
   }
   return routers;
+}
+
+void add_tls_options_by_host(const TraefikLabels& labels, const TraefikInstance& instance,
+                             std::map<std::string, std::set<std::string>>& by_host) {
+  for (auto [name, router] : labels.routers) {
+    ParsedRouter parsed;
+    (void)take_router_rule(router, instance, parsed);  // It sets the matches even if it fails.
+    const auto entries = take_router_entries(router, instance, parsed.route.warnings);
+    if (!entries) continue;
+    for (const RouterEntry& entry : *entries)
+      for (const RouteMatch& match : parsed.route.matches)
+        if (entry.serves_https && !match.host.empty())
+          by_host[match.host].insert(tls_options_name(traefik_option(entry.tls, "tls.options")));
+  }
 }
 
 // ---- Failed routers
@@ -346,7 +363,7 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
     // The files hold unrelated sites, so a router that Traefik does not serve closes only those of its
     // service.
     const bool spares_other_sites =
-        !router.route.traefik_service.empty() || has_import_version2(context.instance.options());
+        !router.route.traefik_service.empty() || context.instance.facts().has_version2;
     if (source.id == kTraefikSource && spares_other_sites &&
         (router.gap == RuleGap::kSyntax || router.gap == RuleGap::kInvalidHost))
       place_failed_router(hosts_of(routers, router.route.traefik_service), router);
