@@ -33,11 +33,11 @@ struct HostUnit {
   int64_t main_pid = 0;
 };
 
-// A crontab, a unit, or a script that one of those runs.
+// A crontab, a unit, a hook or a script.
 struct HostJob {
   std::string file;
-  bool stops_docker = false, stops_containers = false;
-  std::set<std::string> paths = {};  // the absolute ones that it names
+  bool uses_docker_unit = false;     // It controls that unit or its socket, or asks for their state.
+  std::set<std::string> paths = {};  // those that it names, as absolute ones
 };
 
 // A file that restores Docker's chains at boot.
@@ -60,11 +60,27 @@ struct Expectation {
   std::vector<int64_t> answering_ports = {};  // those of them that accept a connection from the host
 };
 
+// What has changed since a running container started, so that it would not start again as it is.
+struct StartFault {
+  enum class Cause {
+    kMissingPath,
+    kOtherPath,     // What the container has mounted is elsewhere now.
+    kReplacedPath,  // What it has mounted was deleted, as when an editor saves a file.
+    kMissingDevice,
+    kMissingContainer,
+    kStoppedContainer,
+  };
+  std::string kind, name;  // of the container, or of its service
+  Cause cause = Cause::kMissingPath;
+  std::string subject;  // the path, or the other container
+};
+
 struct HostSurvey {
   std::string docker_root, docker_volumes, data_root;  // real paths
   bool has_views = false;
   std::set<std::string> volumes;  // those whose data moves
   std::vector<HostPath> paths;
+  std::vector<StartFault> start_faults;
   std::set<std::string> mount_points;   // in both roots, now or after a boot
   std::set<std::string> mount_sources;  // the paths that are mounted at boot
   std::set<std::string> unmounted;      // the mount points in fstab and in mount units that are not in use
@@ -79,7 +95,7 @@ struct HostSurvey {
   std::vector<SavedRules> saved_rules;
   std::vector<std::string> filter_rules;    // the lines of iptables-save that name a default bridge
   std::vector<std::string> nftables_rules;  // the same for nft, each after its table and chain
-  bool has_live_restore = false;
+  bool does_docker_start_at_boot = true;
   bool has_iptables = true, has_ip6tables = true;  // the settings
   // The containers and services that publish a port to other machines, and those of them that have IPv6.
   std::vector<std::string> publishers, ipv6_publishers;
