@@ -3,6 +3,7 @@
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/inventory.h"
+#include "recovery/node/mount_users.h"
 #include "recovery/node/replacement.h"
 
 namespace panal {
@@ -43,6 +44,8 @@ static Task<Result<>> download_local_volume(const BackupEngine& engine, const No
 static Task<Result<>> download_bind_mount(const BackupEngine& engine, const NodeRequest& request,
                                           Repository& repository, NodeReply& reply) {
   const BackupItem& item = request.transfers.front().item;
+  const MountUsers users(engine.containers, {});
+  CO_TRYV(co_await users.check_stays_in_grant(engine.restic.shares, item.host_path()));
   const auto check = [item](HostFiles& files, const std::string&) { return check_place(files, item); };
   CO_TRY(const std::string warning, co_await engine.restic.shares.access(UserPath(item.host_path()), check));
   if ((request.replaces_data || request.skips_damaged_files) && !request.is_covered) {

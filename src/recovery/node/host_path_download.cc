@@ -162,8 +162,6 @@ Task<Result<>> download_host_path(const BackupEngine& engine, const NodeRequest&
   const BackupItem& item = request.transfers.front().item;
   const std::string path = item.host_path();
   const UserPaths tree = {UserPath::tree(path)};
-  const MountUsers users(engine.containers, {});
-  CO_TRYV(co_await users.check_stays_in_grant(restic.shares, path));
   // The leader repeats an item whose end it has not stored. Each whole restore has a writer of its own.
   const std::string receipt = repository.manifest_dir() + "/restored",
                     attempt = request.writer + item.copy.snapshot + path;

@@ -20,7 +20,7 @@ Result<std::string> create_host_path(HostFiles& files, const BackupItem& item);
 // Fails if a running container mounts the volume or the path, because it would go on with the previous data.
 Result<> check_is_not_in_use(const BackupEngine& engine, const BackupItem& item);
 
-// Call check_place() first.
+// Call MountUsers::check_stays_in_grant() and check_place() first.
 Task<Result<>> download_host_path(const BackupEngine& engine, const NodeRequest& request,
                                   Repository& repository);
 
