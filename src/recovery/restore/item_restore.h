@@ -4,7 +4,7 @@
 
 namespace panal {
 
-// Tells the next backup that a node has restored the item.
+// Records for the next backup that a node has restored the item.
 ItemDecision describe_restore(const BackupItem& item, const std::string& node_id, const NodeReply& reply);
 
 class ItemRestore {
