@@ -22,8 +22,9 @@ struct BackupSelection {
 struct VolumeRestoreResult {
   std::string name, node;
   WallTime time;
-  std::string saved_as;  // the snapshot or volume that has the previous data
-  std::string warning;   // what the restored files lack
+  std::string saved_as;     // the snapshot or volume that has the previous data
+  std::string warning;      // what the restored files lack
+  bool is_pending = false;  // The restore of a whole backup has yet to download it.
 };
 
 struct ItemsRestoreResult {
@@ -84,6 +85,7 @@ void fields(A& a, VolumeRestoreResult& r) {
   optional_time_field(a, "Time", r.time);
   a("Previous", r.saved_as);
   a.opt("Warning", r.warning);
+  a.opt("Pending", r.is_pending);
 }
 template <class A>
 void fields(A& a, ItemsRestoreResult& r) {

@@ -74,6 +74,11 @@ static Result<> check_restore_flags(const Args& args) {
 
 static void print_restored(const ItemsRestoreResult& result) {
   for (const VolumeRestoreResult& item : result.items) {
+    if (item.is_pending) {
+      print_escaped_line(fmt::format("{} gets the data of {}. Run \"panal backup restore\" to follow it.",
+                                     item.name, format_local_rfc3339(item.time)));
+      continue;
+    }
     print_escaped_line(
         fmt::format("{} on {} has the data of {}.{}", item.name, item.node, format_local_rfc3339(item.time),
                     item.saved_as.empty() ? "" : " Its previous data is kept as " + item.saved_as + "."));

@@ -1,5 +1,6 @@
 #include "recovery/node/download.h"
 
+#include "recovery/node/copy_comparison.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
 #include "recovery/node/inventory.h"
@@ -128,6 +129,20 @@ static Task<Result<bool>> has_original_data(const BackupEngine& engine, BackupIt
   co_return co_await engine.restic.shares.access_all({UserPath::tree(path)}, examine);
 }
 
+// The same directory may have lost its files since. Either it or the copy may then be what the user wants.
+static Task<Result<>> check_original_is_whole(const BackupEngine& engine, BackupItem item,
+                                              Repository& repository) {
+  if (item.is_file || !item.has_data()) co_return Result<>{};
+  const auto is_whole = co_await has_data_of_copy(engine, item, repository);
+  if (!is_whole && is_whole.error().code != Code::kTooLarge) co_return fail(is_whole.error());
+  if (is_whole.value_or(false)) co_return Result<>{};
+  co_return fail(Code::kConflict, fmt::format("the node still has it, but {}: \"panal backup restore "
+                                              "--volume {}\" sets its files aside, and restores the copy",
+                                              is_whole ? "without much of the copy's data"
+                                                       : "it is too large to compare with the copy",
+                                              item.id));
+}
+
 Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeRequest& request,
                                        Cancel cancel) {
   const BackupItem& item = request.transfers.front().item;
@@ -139,13 +154,14 @@ Task<Result<NodeReply>> download_items(const BackupEngine& engine, const NodeReq
     CO_TRYV(co_await create_volume_with_options(engine, item));
   if (item.is_definition) co_return reply;
 
+  Repository repository(engine.restic, request.access(request.transfers.front()), std::move(cancel));
   if (request.keeps_original && is_image) {
     reply.has_kept_original = engine.images.catalog().resolve_content(item.name).has_value();
   } else if (request.keeps_original) {
     CO_TRY(reply.has_kept_original, co_await has_original_data(engine, item, request.nested_paths));
+    if (reply.has_kept_original) CO_TRYV(co_await check_original_is_whole(engine, item, repository));
   }
   if (!reply.has_kept_original) {
-    Repository repository(engine.restic, request.access(request.transfers.front()), std::move(cancel));
     CO_TRYV(co_await check_copy_exists(repository, item.copy.snapshot));
     if (is_image) {
       CO_TRYV(co_await download_image(engine, item, repository));

@@ -10,6 +10,7 @@
 #include "recovery/restore/item_restore.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/plan.h"
+#include "recovery/restore/rival_copies.h"
 #include "recovery/state/item_users.h"
 #include "swarm/control/lookup.h"
 #include "swarm/volumes/mounts.h"
@@ -114,11 +115,31 @@ std::string explain_unused_copy(const Store* store, const BackupItem& item, cons
   return fmt::format("its service uses {} on {}, and not this copy", item.name, node_name(*store, home));
 }
 
+// Returns nullopt unless the selection is only the ID of an item about which a whole restore has a question.
+Task<Result<std::optional<VolumeRestoreResult>>> answer_whole_restore(const BackupContext& context,
+                                                                      BackupSelection selection) {
+  std::optional<VolumeRestoreResult> answer;
+  if (!context.objects.table().contains(RestoreState::kObjectId) ||
+      encode_json(selection) != encode_json(BackupSelection{.name = selection.name}))
+    co_return answer;
+  CO_TRYV(co_await context.objects.edit_all([&](ObjectEdit& edit) -> Result<> {
+    TRY(auto restore, edit.get<RestoreState>());
+    const BackupItem* chosen = choose_copy(restore, selection.name);
+    if (!chosen) return {};
+    answer = {.name = chosen->name, .node = chosen->node, .time = chosen->copy.time, .is_pending = true};
+    edit.put(restore);
+    return {};
+  }));
+  co_return answer;
+}
+
 }  // namespace
 
 Task<Result<ItemsRestoreResult>> restore_volume(const BackupContext& context, BackupSelection selection,
                                                 Cancel cancel) {
   CO_TRYV(co_await context.objects.catch_up());
+  CO_TRY(const auto answer, co_await answer_whole_restore(context, selection));
+  if (answer) co_return ItemsRestoreResult{{*answer}};
   CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, std::move(cancel)));
   CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
   CO_TRY(BackupItem item, find_item(manifest, selection));

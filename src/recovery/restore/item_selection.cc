@@ -36,6 +36,8 @@ Result<BackupItem> find_item(const BackupManifest& manifest, const BackupSelecti
                                              "it has, and --at selects another backup",
                                              manifest.id, selection.name,
                                              selection.node.empty() ? "" : " from " + selection.node));
+  if (!std::ranges::all_of(found, &BackupItem::is_superseded))
+    std::erase_if(found, [](const BackupItem& item) { return item.is_superseded(); });
   if (std::ranges::any_of(found, &BackupItem::has_data))
     std::erase_if(found, [all = found](const BackupItem& item) {
       // Another node's copy is no substitute for one that has failed.
@@ -49,10 +51,10 @@ Result<BackupItem> find_item(const BackupManifest& manifest, const BackupSelecti
       copies.push_back(fmt::format("{} (ID {}{}{})", item.node, item.id,
                                    item.has_vanished() ? ", the last copy of what " : "",
                                    item.has_vanished() ? describe(item.loss) : ""));
-    return fail(
-        Code::kInvalid,
-        fmt::format("backup {} has {} from {}: choose one with --node, or with its ID as the --volume",
-                    manifest.id, selection.name, join(copies, ", ")));
+    return fail(Code::kInvalid,
+                fmt::format("backup {} has {} from {}: choose one with {}its ID as the --volume", manifest.id,
+                            selection.name, join(copies, ", "),
+                            found.front().node == found.back().node ? "" : "--node, or with "));
   }
   if (!found.front().has_copy())
     return fail(Code::kNotFound, fmt::format("backup {} has no copy of {}: {}", manifest.id, selection.name,
@@ -64,7 +66,7 @@ std::vector<BackupItem> find_items_of_node(const BackupManifest& manifest, const
   std::map<ItemPlace, const BackupItem*> best;
   for (const auto* list : {&manifest.items, &manifest.definitions})
     for (const BackupItem& item : *list) {
-      if (item.node_id != node_id) continue;
+      if (item.node_id != node_id || item.is_superseded()) continue;
       if (const BackupItem*& chosen = best[place_of(item)]; !chosen || is_better_record(item, *chosen))
         chosen = &item;
     }

@@ -52,7 +52,7 @@ void defer_contested_items(RestoreState& restore) {
   }
 }
 
-bool choose_copy(RestoreState& restore, const std::string& id) {
+const BackupItem* choose_copy(RestoreState& restore, const std::string& id) {
   for (const std::vector<RestoreItem*>& entries : find_contests(restore)) {
     const auto chosen =
         std::ranges::find(entries, id, [](const RestoreItem* entry) { return entry->item.id; });
@@ -65,16 +65,18 @@ bool choose_copy(RestoreState& restore, const std::string& id) {
       entry->message = entry == entries.front() ? "" : "another copy was chosen";
     entries.front()->step = RestoreStep::kPending;
     restore.chosen_ids.push_back(id);
-    return true;
+    return &restored;
   }
   // The node has other data in its place.
   const auto failed =
       std::ranges::find(restore.items, id, [](const RestoreItem& entry) { return entry.item.id; });
-  if (failed == restore.items.end() || failed->step != RestoreStep::kFailed) return false;
+  if (failed == restore.items.end() || failed->step != RestoreStep::kFailed ||
+      restore.replaces_data(failed->item))
+    return nullptr;
   failed->step = RestoreStep::kPending;
   failed->message.clear();
   restore.replacing_ids.push_back(id);
-  return true;
+  return &failed->item;
 }
 
 }  // namespace panal

@@ -14,7 +14,8 @@ std::string explain_rivals(const std::vector<const BackupItem*>& copies, std::st
 
 // Makes each item wait that has a rival, until a person has chosen.
 void defer_contested_items(RestoreState& restore);
-// Answers the question that the restore has about the item with that ID. Returns false if it has none.
-bool choose_copy(RestoreState& restore, const std::string& id);
+// Answers the question that the restore has about the item with that ID. Returns that item, or null if it has
+// none.
+const BackupItem* choose_copy(RestoreState& restore, const std::string& id);
 
 }  // namespace panal

@@ -176,7 +176,7 @@ class WholeRestore {
       for (const BackupItem& copy : copies) site_.replaced.insert(target_.content_of(copy).lineage);
       if (chosen.id != entry.item.id)
         std::erase_if(expected_, [lineage](const auto& slot) { return slot.second.lineage == lineage; });
-      world_.require(choose_copy(restore_, chosen.id),
+      world_.require(choose_copy(restore_, chosen.id) != nullptr,
                      "the restore does not take the choice of " + chosen.id);
       return true;
     }
