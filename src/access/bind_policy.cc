@@ -47,12 +47,17 @@ Result<std::string> check_bind(const Rights& rights, const Mount& mount) {
   return deny_bind(rights, needed);
 }
 
-// Returns the paths on the host. The label may also name a mount by its target, and that of the containers
-// overrides that of the service.
-static std::set<std::string> backed_up_paths(const ServiceSpec& spec) {
-  std::string list;
+// The label of the containers overrides that of the service.
+static std::string effective_backup_label(const ServiceSpec& spec, const char* key) {
+  std::string value;
   for (const Labels* labels : {&spec.task.container.labels, &spec.labels})
-    if (list.empty() && labels->contains(kBackedUpBindsLabel)) list = labels->at(kBackedUpBindsLabel);
+    if (value.empty() && labels->contains(key)) value = labels->at(key);
+  return value;
+}
+
+// Returns the paths on the host. The label may also name a mount by its target.
+static std::set<std::string> backed_up_paths(const ServiceSpec& spec) {
+  const std::string list = effective_backup_label(spec, kBackedUpBindsLabel);
   std::set<std::string> listed;
   for (const std::string& entry : split(list, ','))
     if (!trim(entry).empty()) listed.insert(clean_absolute_path(std::string(trim(entry))));
@@ -85,6 +90,14 @@ Result<> check_backed_up_binds(const Rights& rights, const ServiceSpec& spec, co
   if (!before.empty() && !after.empty() && skips_backups(spec) && !skips_backups(current->spec))
     denials.add(rights.deny("only the role admin can end the backups of " + *before.begin() +
                             ": remove panal.backup=skip"));
+  // Only a node knows what an entry matches, and that also depends on the other mounts.
+  for (const char* key : {kBackupExcludeLabel, kBackupSpoolLabel})
+    if (const std::string list = effective_backup_label(spec, key);
+        !before.empty() && !after.empty() && !list.empty() &&
+        (list != effective_backup_label(current->spec, key) ||
+         spec.task.container.mounts != current->spec.task.container.mounts))
+      denials.add(
+          rights.deny("only the role admin can end the backups of " + *before.begin() + ": remove " + key));
   return denials.result();
 }
 

@@ -20,15 +20,18 @@
 #include "model/workload_verdict.h"
 #include "swarm/control/services.h"
 #include "swarm/http_ingress/panal_labels.h"
+#include "swarm/spec/backup_label.h"
 
 namespace panal::access {
 
 static constexpr std::string_view kServiceLabels[] = {
     "com.docker.stack.image", "panal.rebalance",       "panal.autoscale",        "panal.schedule",
     "panal.follow-tag",       "panal.volume-affinity", "panal.snapshot.pre",     "panal.snapshot.post",
-    "panal.backup",           kBackedUpBindsLabel,     "panal.backup.max-pause", kCheckPortsLabel};
-static constexpr std::string_view kContainerLabels[] = {"panal.backup", kBackedUpBindsLabel,
-                                                        "panal.backup.max-pause", kCheckPortsLabel};
+    "panal.backup",           kBackedUpBindsLabel,     "panal.backup.max-pause", kCheckPortsLabel,
+    kBackupExcludeLabel,      kBackupSpoolLabel};
+static constexpr std::string_view kContainerLabels[] = {"panal.backup",           kBackedUpBindsLabel,
+                                                        "panal.backup.max-pause", kCheckPortsLabel,
+                                                        kBackupExcludeLabel,      kBackupSpoolLabel};
 
 static Result<> check_service_labels(const Rights& rights, const ServiceSpec& spec, const Labels& labels,
                                      std::span<const std::string_view> allowed) {

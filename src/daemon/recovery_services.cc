@@ -9,6 +9,7 @@
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
 #include "recovery/dormant_objects.h"
+#include "recovery/node/removed_mounts.h"
 #include "recovery/node/standalone.h"
 #include "recovery/rehearsal_report.h"
 #include "recovery/restore/problems.h"
@@ -47,7 +48,8 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
       objects_(loop, deps.swarm),
       backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },
-               deps.system_info.node_name}) {
+               deps.system_info.node_name}),
+      removed_mounts_(record_removed_mounts(engine_)) {
   deps_.backups = &backups_;
   deps_.alerts = &alerts_;
   certificates.has_rehearsal = [this] {

@@ -31,6 +31,7 @@ class RecoveryServices {
   ObjectStore objects_;
   Backups backups_;
   Alerts alerts_;
+  Subscription removed_mounts_;
   CancelToken stop_;
   Scope scope_;
 };

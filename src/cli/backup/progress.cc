@@ -87,6 +87,12 @@ static std::vector<std::string> list_restore_notes(const RestoreState& restore) 
   return notes;
 }
 
+static const char* describe_coverage_flags(const BackupCoverage& coverage) {
+  if (coverage.includes_all)
+    return coverage.includes_binds ? "--all-mounts --bind-mounts all" : "--all-mounts";
+  return coverage.includes_binds ? "--bind-mounts all" : "--bind-mounts labeled";
+}
+
 void print_backup_status(const BackupStatus& status) {
   if (status.target.empty())
     return print_escaped_line("Backups are not set up. Run \"panal backup target\".");
@@ -96,9 +102,9 @@ void print_backup_status(const BackupStatus& status) {
   };
   row("Target:", status.target);
   row("Schedule:", fmt::format("{} ({}), keeping {}", status.schedule, status.time_zone, status.keep));
-  row("Settings:",
-      fmt::format("--bind-mounts {} --consistency {}", status.coverage.includes_binds ? "all" : "labeled",
-                  status.pauses_writers ? "pause" : "live"));
+  row("Settings:", fmt::format("{} --consistency {}", describe_coverage_flags(status.coverage),
+                               status.pauses_writers ? "pause" : "live"));
+  if (!status.coverage.included.empty()) row("Included:", join(status.coverage.included, ", "));
   if (state.last.finished != WallTime{})
     row("Last backup:", age_text(state.last.started) + ", " + describe_attempt(state.last));
   if (!state.last.is_complete() && (status.restore.backup_id.empty() || state.last_complete != WallTime{}))
@@ -234,7 +240,9 @@ Result<int> follow_restore(const client::BackupApi& api) {
   for (const RestoreItem& entry : status.restore.items)
     if (!entry.has_ended()) left.push_back(describe_restore_item(entry));
   for (const FormerNode& former : status.restore.nodes) {
-    if (former.is_in_progress()) left.push_back("the containers of " + former.node.name);
+    if (former.is_in_progress())
+      left.push_back("the containers of " + former.node.name +
+                     (former.containers == RestoreStep::kWaiting ? " that need these items" : ""));
     if (former.containers == RestoreStep::kDone && former.node.container_count > 0)
       print_escaped_line(fmt::format("containers from {}: done on {}", former.node.name, former.successor));
   }

@@ -5,10 +5,14 @@
 namespace panal::cli {
 
 inline constexpr Flag kTargetFlags[] = {
+    {"all-mounts", 0, FlagType::kBool,
+     "Back up all mounts except network shares and those above 50 GB (default for the first target)"},
     {"bind-mounts", 0, FlagType::kString,
-     "Back up \"all\" writable bind mounts, or only the \"labeled\" ones (default: labeled)"},
+     "Back up \"all\" writable bind mounts of any size, or only named volumes and \"labeled\" bind mounts"},
     {"consistency", 0, FlagType::kString,
      "Briefly \"pause\" the containers of a changing volume, or read it \"live\" (default: pause)"},
+    {"include", 0, FlagType::kStringList,
+     "Also back up the mount with this host path or volume name, such as a network share"},
     {"key-file", 0, FlagType::kString, "File with the recovery key, to continue the backups that TARGET has"},
     {"keep", 0, FlagType::kString,
      "Backups to keep by last, hourly, daily, weekly and monthly, or \"all\" (default: "

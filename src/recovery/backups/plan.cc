@@ -107,13 +107,15 @@ class BackupPlanner {
   // A label that skips the item ends its backups, unless that is only because another of its users is gone.
   void skip(const BackupItem& item, const Holder& holder) {
     const bool is_labeled = !holder.entry->is_switched_off && !item.is_definition;
-    if (is_labeled) leave_out(*holder.node, item.description() + ": it has the label panal.backup=skip");
+    if (is_labeled && !holder.entry->is_excluded)
+      leave_out(*holder.node, item.description() + ": it has the label panal.backup=skip");
     auto record = records_.take(item, holder.entry->is_replaceable);
     const auto is_absent = [&](const BackupOwner& owner) {
       if (is_container(owner)) return std::ranges::count(item.owners, owner) == 0;
       const Service* service = store_ ? service_of(*store_, owner) : nullptr;
       // A user without the role admin may have added the label, and cannot give up a host's directory.
-      return !service || !skips_backups(service->spec) || item.kind == BackupKind::kBind;
+      return !service || !(holder.entry->is_excluded || skips_backups(service->spec)) ||
+             item.kind == BackupKind::kBind;
     };
     if (record && (record->has_vanished() || !is_labeled ||
                    (!item.labels.contains(kBackupLabel) && std::ranges::any_of(record->owners, is_absent))))
@@ -216,6 +218,7 @@ class BackupPlanner {
       item.node = node_name(*store_, item.node_id);
       if (source.entry) item.owners = source.item().owners;
       item.is_labeled_live = source.entry && source.entry->item.is_labeled_live;
+      item.is_spool = source.entry && source.entry->item.is_spool;
       if (source.entry && source.entry->is_skipped) {
         skip(item, source);
         continue;

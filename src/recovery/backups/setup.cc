@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "recovery/backups/loss_report.h"
 #include "recovery/backups/survey.h"
 #include "swarm/spec/feature_gates.h"
@@ -59,16 +60,36 @@ static Result<BackupTarget> choose_target(const BackupTarget& current, const Bac
   return parse_target(url, location.credentials);
 }
 
+static Result<> apply_coverage_flags(const BackupSetup& setup, BackupCoverage& coverage) {
+  constexpr size_t kMaxIncludedMounts = 200, kMaxIncludedPathBytes = 1024;
+  const std::string binds = lower(trim(setup.bind_mounts));
+  if (!binds.empty() && binds != "all" && binds != "labeled")
+    return fail(Code::kInvalid, "--bind-mounts must be all or labeled");
+  if (binds == "labeled" && setup.includes_all)
+    return fail(Code::kInvalid, "--all-mounts conflicts with --bind-mounts labeled");
+  if (binds == "labeled") coverage = {};
+  coverage.includes_binds |= binds == "all";
+  coverage.includes_all |= setup.includes_all;
+  for (const std::string& text : setup.included) {
+    if (text.starts_with('/') ? text.size() > kMaxIncludedPathBytes : !is_valid_name(text))
+      return fail(Code::kInvalid, "--include takes a volume's name, or an absolute path of up to 1024 bytes");
+    const std::string name = text.starts_with('/') ? clean_absolute_path(text) : text;
+    if (std::ranges::count(coverage.included, name) == 0) coverage.included.push_back(name);
+    if (coverage.included.size() > kMaxIncludedMounts)
+      return fail(Code::kInvalid,
+                  "--include takes up to 200 mounts in all: use the label panal.backup.binds");
+  }
+  return {};
+}
+
 static Result<> apply_flags(const BackupSetup& setup, BackupSettings& settings) {
   if (!setup.keep.empty()) settings.keep = trim(setup.keep);
   if (!setup.schedule.empty()) settings.schedule = trim(setup.schedule);
   if (!setup.time_zone.empty()) settings.time_zone = trim(setup.time_zone);
-  const std::string binds = lower(trim(setup.bind_mounts)), consistency = lower(trim(setup.consistency));
-  if (!binds.empty() && binds != "all" && binds != "labeled")
-    return fail(Code::kInvalid, "--bind-mounts must be all or labeled");
+  TRYV(apply_coverage_flags(setup, settings.coverage));
+  const std::string consistency = lower(trim(setup.consistency));
   if (!consistency.empty() && consistency != "pause" && consistency != "live")
     return fail(Code::kInvalid, "--consistency must be pause or live");
-  if (!binds.empty()) settings.coverage.includes_binds = binds == "all";
   if (!consistency.empty()) settings.pauses_writers = consistency == "pause";
   TRYV(parse_keep(settings.keep));
   return check_schedule(settings);
@@ -131,13 +152,29 @@ static Task<Result<>> open_new_target(const BackupContext& context, BackupArchiv
   co_return Result<>{};
 }
 
-static Task<std::vector<std::string>> list_uncovered(const BackupContext& context, BackupSettings settings,
-                                                     Cancel cancel) {
-  const auto nodes =
-      co_await survey_nodes(context, make_list_request(context, settings), {}, {}, std::move(cancel));
+// Adds the mounts, and what the next backup will leave out.
+static Task<void> describe_coverage(const BackupContext& context, BackupSettings settings,
+                                    const BackupSetup& setup, BackupSetupResult& result, Cancel cancel) {
+  NodeRequest request = make_list_request(context, settings);
+  request.is_manual = setup.lists_mounts;
+  const auto nodes = co_await survey_nodes(context, std::move(request), {}, {}, std::move(cancel));
   BackupManifest manifest = plan_backup(context.objects.store(), nodes, {}).manifest;
-  for (const BackupGap& gap : manifest.gaps) manifest.uncovered.push_back(gap.message);
-  co_return std::move(manifest.uncovered);
+  result.uncovered = std::move(manifest.uncovered);
+  for (const BackupGap& gap : manifest.gaps) result.uncovered.push_back(gap.message);
+  for (const std::string& name : setup.included)
+    if (std::ranges::count(manifest.items, name.starts_with('/') ? clean_absolute_path(name) : name,
+                           &BackupItem::name) == 0)
+      result.warnings.push_back(
+          fmt::format("--include {} has no effect now, because no node can back up such a mount.", name));
+  for (const NodeSurveyResult& node : nodes) {
+    if (!node.inventory) continue;
+    for (BackupMount mount : node.inventory->mounts) {
+      mount.name = limit_node_text(mount.name);
+      mount.description = limit_node_text(mount.description);
+      if (context.objects.store()) mount.node = node.node;
+      if (result.mounts.size() < kMaxBackupItems) result.mounts.push_back(std::move(mount));
+    }
+  }
 }
 
 // A restored swarm may move to a target of its own once it has read everything.
@@ -150,9 +187,24 @@ static Result<> check_can_change_target(const BackupContext& context, const Back
   if (!is_new && !setup.location.key.empty())
     return fail(Code::kInvalid, "--key-file applies only to another target than the current one");
   const Store* store = context.objects.store();
+  if (store && (setup.includes_all || !setup.included.empty()))
+    TRYV(check_managers_support(*store, "--all-mounts and --include", kAllMountsRelease));
   if (!store || (setup.bind_mounts.empty() && setup.consistency.empty() && setup.location.key.empty()))
     return {};
   return check_managers_support(*store, "--bind-mounts, --consistency and --key-file", kRelease15);
+}
+
+// Only the first target gets the default, because a later one keeps the coverage. Returns a warning.
+static std::string choose_default_coverage(const BackupContext& context, const BackupSettings& settings,
+                                           BackupSetup& setup) {
+  const bool has_had_target =
+      !settings.target.url.empty() || settings.requested_backup > 0 || !settings.inherited.empty();
+  if (has_had_target || lower(trim(setup.bind_mounts)) == "labeled") return {};
+  const Store* store = context.objects.store();
+  setup.includes_all = !store || check_managers_support(*store, "--all-mounts", kAllMountsRelease);
+  if (setup.includes_all) return {};
+  return "Not all mounts are covered, because a manager runs a release before 0.20.0. Upgrade it, and run "
+         "\"panal backup target --all-mounts\".";
 }
 
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
@@ -165,6 +217,8 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   const bool is_new = target.url != settings.target.url, continues = !setup.location.key.empty();
   CO_TRYV(check_can_change_target(context, setup, is_new));
   BackupSetupResult result;
+  if (std::string warning = choose_default_coverage(context, settings, setup); !warning.empty())
+    result.warnings.push_back(std::move(warning));
   if (continues && setup.keep.empty()) {
     setup.keep = "all";
     result.warnings.emplace_back("No backup expires until you set the rules with --keep.");
@@ -174,7 +228,8 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
       result.warnings.push_back(
           fmt::format("Only {} has the last copy of the {}.", status->target, item.description()));
   if (target.is_directory()) {
-    CO_TRY(result.warnings, co_await check_directory(context, target.url));
+    CO_TRY(const auto warnings, co_await check_directory(context, target.url));
+    result.warnings.insert(result.warnings.end(), warnings.begin(), warnings.end());
   }
 
   // The key is stored before anything is encrypted with it.
@@ -195,12 +250,13 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   CO_TRYV(co_await (is_new ? open_new_target(context, archive, continues, settings)
                            : check_index_exists(archive)));
   CO_TRYV(apply_flags(setup, settings));
-  result.uncovered = co_await list_uncovered(context, settings, std::move(cancel));
+  co_await describe_coverage(context, settings, setup, result, std::move(cancel));
 
   CO_TRYV(co_await objects.edit<BackupSettings>([&](BackupSettings& stored) {
     result.key = stored.target.url.empty() || stored.key != settings.key ? settings.key : "";
-    // A backup shows whether new credentials work on all nodes.
-    if (stored.target != archive.target()) ++stored.requested_backup;
+    // A backup shows whether new credentials work on all nodes, and gives the added mounts their first copy.
+    if (stored.target != archive.target() || setup.includes_all || !setup.included.empty())
+      ++stored.requested_backup;
     stored.pauses_writers |= is_new;
     stored.target = archive.target();
     stored.key = settings.key;

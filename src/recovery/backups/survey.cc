@@ -1,8 +1,10 @@
 #include "recovery/backups/survey.h"
 
+#include "base/path.h"
 #include "doctor/causes.h"
 #include "model/cluster_state.h"
 #include "node/image_gc/copy_plan.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -18,13 +20,31 @@ Task<void> for_each_concurrently(size_t count, size_t limit, std::function<Task<
   co_await scope.join();
 }
 
+static std::string list_admin_mounts(const TaskSpec& task) {
+  std::vector<std::string> lines;
+  for (const Mount& mount : task.container.mounts)
+    if (mount.type == "bind" && mount.read_only && !task.confinement.by_target.contains(mount.target))
+      lines.push_back((mount.source.contains("{{") ? "" : clean_absolute_path(mount.source)) + ":" +
+                      clean_absolute_path(mount.target));
+  return join(lines, "\n");
+}
+
 static ServiceLabels find_service_labels(const Store& store) {
   ServiceLabels found;
-  for (const auto& [id, service] : store.services)
-    for (const char* key : {kBackupLabel, kBackupBindsLabel, kBackupMaxPauseLabel})
+  for (const auto& [id, service] : store.services) {
+    for (const char* key :
+         {kBackupLabel, kBackupBindsLabel, kBackupMaxPauseLabel, kBackupExcludeLabel, kBackupSpoolLabel})
       if (const auto label = service.spec.labels.find(key); label != service.spec.labels.end())
         found[service.spec.name].insert(*label);
+    if (std::string mounts = list_admin_mounts(service.spec.task); !mounts.empty())
+      found[service.spec.name][kAdminMountsKey] = std::move(mounts);
+  }
   return found;
+}
+
+static bool ignores_coverage(const Store* store, const std::string& node_id, const BackupCoverage& coverage) {
+  const Node* node = store ? store->node(node_id) : nullptr;
+  return node && coverage.needs_all_mounts_release() && is_older(*node, kAllMountsRelease);
 }
 
 NodeRequest make_list_request(const BackupContext& context, const BackupSettings& settings) {
@@ -51,8 +71,9 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
   for (const NodeSurveyResult& node : nodes) node_ids.insert(node.node_id);
   std::map<std::string, std::vector<BackupItem>> images_of_former_nodes;  // by the node's name
   for (const BackupItem& item : previous) {
-    if (!item.is_node_image && item.host_path().empty()) continue;
-    const BackupItem name{.kind = item.kind, .name = item.name, .options = item.options};
+    if (!item.is_node_image && item.host_path().empty() && !item.is_spool) continue;
+    const BackupItem name{
+        .kind = item.kind, .name = item.name, .options = item.options, .is_spool = item.is_spool};
     known[item.node_id.empty() ? context.swarm.node_id() : item.node_id].push_back(name);
     if (item.is_node_image && !node_ids.contains(item.node_id))
       images_of_former_nodes[item.node].push_back(name);
@@ -71,6 +92,10 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
     own_request.forgotten = forgotten[node.node_id];
     auto reply = co_await context.nodes.ask(node.node_id, std::move(own_request), cancel);
     if (reply) node.inventory = std::move(reply->inventory);
+    if (reply && ignores_coverage(context.objects.store(), node.node_id, request.coverage))
+      node.inventory->uncovered.insert(
+          node.inventory->uncovered.begin(),
+          "the mounts that only --all-mounts or --include covers: upgrade it to 0.20.0");
     if (!reply) node.inventory = fail(reply.error());
     node.is_down = !reply && context.objects.store() && is_node_down(*context.objects.store(), node.node_id);
   };

@@ -6,12 +6,11 @@
 
 #include "base/log.h"
 #include "base/path.h"
-#include "engine/containers/user_paths.h"
 #include "image/reference.h"
 #include "node/image_gc/image_holder.h"
-#include "recovery/node/bind_selection.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/image_download.h"
+#include "recovery/node/inventory_mounts.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
 
@@ -31,26 +30,27 @@ class InventoryBuilder {
         request_(request),
         unread_(unread),
         users_(engine.containers, request.service_labels),
-        binds_(select_binds(engine, users_, request)) {}
+        mounts_(engine, request, users_, ledger_) {}
 
   Task<Result<NodeInventory>> run() {
     CO_TRY(const Ledger stored, read_ledger(engine_.db));
-    CO_TRY(inventory_.discarded, list_discarded(engine_));
     recall(stored);
+    CO_TRYV(co_await mounts_.decide());
     add_cluster_volumes();
     add_images();
-    std::vector<BackupItem> local_data = list_local_data();
-    co_await probe_shares(local_data);
-    for (BackupItem& item : local_data) co_await add_local_data(std::move(item));
+    for (BackupItem& item : list_local_data()) co_await add_local_data(std::move(item));
+    CO_TRYV(add_discarded(stored));
 
-    std::erase_if(ledger_,
-                  [](const auto& row) { return row.second.real_path.empty() && !row.second.is_skipped; });
+    std::erase_if(ledger_, [](const auto& entry) {
+      const LedgerEntry& row = entry.second;
+      return !row.was_covered() && !row.is_skipped && !row.is_spool && !row.is_large;
+    });
     // A full disk must not prevent a backup.
     if (const auto written = write_ledger(engine_.db, stored, ledger_); !written)
       log::warn("failed to record the items of a backup", {{"error", written.error().message}});
 
-    for (auto& [name, line] : binds_.left_out) binds_.uncovered.insert(std::move(line));
-    inventory_.uncovered.assign(binds_.uncovered.begin(), binds_.uncovered.end());
+    inventory_.uncovered = mounts_.list_uncovered(inventory_.entries);
+    if (request_.is_manual) inventory_.mounts = mounts_.list_sizes(inventory_.entries);
     inventory_.machine = engine_.machine_id;
     StandaloneRecords containers = co_await export_standalone(engine_);
     if (containers.omitted_count > 0)
@@ -68,24 +68,34 @@ class InventoryBuilder {
       if (name.starts_with('/') || (volume && (*volume)->created == row.created)) ledger_[name] = row;
     }
     for (const std::string& name : request_.forgotten)
-      if (ledger_.contains(name)) ledger_[name].real_path.clear();
-    for (const BackupItem& item : request_.known)
+      if (ledger_.contains(name)) {
+        ledger_[name].real_path.clear();
+        ledger_[name].is_spool = false;
+      }
+    const bool needs_label = !request_.coverage.includes_binds && !request_.coverage.includes_all;
+    for (const BackupItem& item : request_.known) {
       if (std::string path = item.host_path(); !path.empty() && ledger_[item.name].real_path.empty())
-        ledger_[item.name] = {.real_path = std::move(path), .is_labeled = !request_.coverage.includes_binds};
-    for (const auto& [name, inclusion] : binds_.included) {
-      ledger_[name].is_labeled |= inclusion.is_labeled;
-      ledger_[name].is_replaceable = !inclusion.is_writable;
+        ledger_[item.name] = {.real_path = std::move(path), .is_labeled = needs_label};
+      if (item.is_spool && !stored.contains(item.name)) ledger_[item.name].is_spool = true;
     }
   }
 
-  bool is_included(const std::string& name) const {
-    return binds_.included.contains(name) || (ledger_.contains(name) && !ledger_.at(name).real_path.empty());
-  }
-
-  // A deployment deletes the files that it has sent together with their read-only mount.
-  bool is_withdrawn_file(const std::string& name) const {
-    return is_in_project_directory(engine_, name) && !binds_.included.contains(name) &&
-           ledger_.contains(name) && ledger_.at(name).is_replaceable;
+  // An anonymous volume is a part of its container, and leaves the backups with the last one that has it.
+  Result<> add_discarded(const Ledger& stored) {
+    const auto has_container = [this](const std::string& name) {
+      return engine_.volumes.find(name) ? mounts_.is_item(name)
+                                        : !engine_.containers.records().containers_using_volume(name).empty();
+    };
+    for (const auto& [name, row] : stored)
+      if (row.is_anonymous && !has_container(name)) {
+        record_discarded(engine_, {.name = name, .origin = {.created = row.created}});
+        ledger_.erase(name);
+      }
+    TRY(auto discarded, list_discarded(engine_));
+    for (BackupItem& item : discarded)
+      if (!ledger_.contains(item.name) || !ledger_.at(item.name).is_anonymous)
+        inventory_.discarded.push_back(std::move(item));
+    return {};
   }
 
   void add_cluster_volumes() {
@@ -104,37 +114,28 @@ class InventoryBuilder {
   std::vector<BackupItem> list_local_data() {
     std::vector<BackupItem> items;
     for (const auto& [name, volume] : engine_.volumes.all()) {
-      if (volume.anonymous || volume.driver == kClusterVolumeDriver) continue;
-      BackupItem item{.kind = BackupKind::kLocalVolume, .name = name, .labels = volume.labels};
+      if (volume.driver == kClusterVolumeDriver || (volume.anonymous && !mounts_.is_item(name))) continue;
+      BackupItem item{.kind = BackupKind::kLocalVolume,
+                      .name = name,
+                      .labels = volume.labels,
+                      .is_anonymous = volume.anonymous};
       if (volume.driver != "local") item.driver = volume.driver;
       const bool is_external = !item.driver.empty() || volume.options.contains("device");
       if (is_external) item.options = volume.options;
-      if (is_external && (item.host_path().empty() || !is_included(name)))
+      if (is_external && !mounts_.is_item(name))
         add_definition(std::move(item));
       else
         items.push_back(std::move(item));
     }
-    for (const auto& [name, row] : ledger_)
-      if (name.starts_with('/') && is_included(name))
-        items.push_back({.kind = BackupKind::kBind, .name = name});
+    for (const std::string& path : mounts_.list_binds())
+      items.push_back({.kind = BackupKind::kBind, .name = path});
     return items;
-  }
-
-  // Probes all shares at once, so that their timeouts overlap.
-  Task<void> probe_shares(const std::vector<BackupItem>& items) {
-    UserPaths paths;
-    for (const BackupItem& item : items)
-      if (const std::string path = item.host_path(); !path.empty()) paths.emplace(path);
-    for (const auto& [id, live] : engine_.containers.all()) paths.merge(mount_paths(live->record));
-    co_await engine_.restic.shares.survey(std::move(paths));
   }
 
   void add_definition(BackupItem item) {
     if (label_value(item.options, "type") != "tmpfs")
-      binds_.left_out.try_emplace(item.name,
-                                  fmt::format("volume {}: its data is {}", item.name,
-                                              item.driver.empty() ? "on the device that its options name"
-                                                                  : "with the plugin " + item.driver));
+      mounts_.leave_out(item, item.driver.empty() ? "its data is on the device that its options name"
+                                                  : "its data is with the plugin " + item.driver);
     item.is_definition = true;
     // A leader before 0.15.0 would otherwise upload the empty mount point.
     add(std::move(item)).is_skipped = true;
@@ -147,16 +148,15 @@ class InventoryBuilder {
     unread_.erase(item.name);
     if (!found && found.error().is(kUnresponsiveShare)) unread_[item.name] = found.error();
     const bool is_missing = !found && found.error().code == Code::kNotFound;
-    if ((is_missing || (found && found->path.is_empty)) && is_withdrawn_file(item.name)) {
+    if ((is_missing || (found && found->path.is_empty)) && mounts_.is_withdrawn_file(item.name)) {
       item.copy.time = engine_.restic.loop.wall_now();
       inventory_.discarded.push_back(std::move(item));
       co_return;
     }
     if (is_missing || (found && !found->path.is_directory && !found->path.is_regular)) {
-      if (binds_.included.contains(item.name))
-        binds_.left_out[item.name] =
-            item.description() +
-            (is_missing ? ": it does not exist" : ": it is neither a directory nor a regular file");
+      if (mounts_.is_requested(item.name))
+        mounts_.leave_out(item,
+                          is_missing ? "it does not exist" : "it is neither a directory nor a regular file");
       co_return;
     }
     if (found) {
@@ -165,16 +165,18 @@ class InventoryBuilder {
       item.is_empty = found->path.is_empty;
       if (!path.empty() && found->path.real_path != path) item.real_path = found->path.real_path;
       item.parents = found->parents;
+      if (!item.real_path.empty()) mounts_.follow_link(item.name, item.real_path);
     }
     LedgerEntry& row = ledger_[item.name];
+    const bool is_switched_off = mounts_.is_left_out(item.name);
+    if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
+    if (is_switched_off && !row.was_covered()) co_return;
+    row.is_anonymous = item.is_anonymous;
     const std::string earlier_real_path = row.real_path;
-    if (!path.empty() && !users_.of(item).empty())
+    if (!path.empty() && (!users_.of(item).empty() || row.real_path.empty()))
       row.real_path = (co_await users_.resolve_bind(engine_, path, /*remembered=*/"", kInventoryShareTimeout))
                           .value_or(row.real_path);
     const bool has_new_link = row.real_path != path && row.real_path != earlier_real_path;
-    const bool is_switched_off = !path.empty() && !row.is_labeled && !request_.coverage.includes_binds;
-    if (!is_switched_off) binds_.left_out.erase(item.name);
-    if (is_switched_off && !item.options.empty()) co_return add_definition(std::move(item));
 
     NodeInventory::Entry& entry = add(std::move(item));
     entry.is_replaceable = !path.empty() && (row.is_replaceable || entry.item.is_file || has_new_link);
@@ -232,15 +234,23 @@ class InventoryBuilder {
     LedgerEntry& row = ledger_[item.name];
     if (const auto volume = engine_.volumes.find(item.name)) row.created = (*volume)->created;
     if (!users.empty() || item.labels.contains(kBackupLabel)) row.is_skipped = mode == BackupMode::kSkip;
-    return inventory_.entries.emplace_back(NodeInventory::Entry{std::move(item), row.is_skipped});
+    if (!users.empty()) {
+      row.is_excluded = users_.is_excluded(item);
+      row.is_spool = users_.is_spool(item);
+    }
+    item.is_spool = row.is_spool;
+    const bool is_excluded = row.is_skipped && row.is_excluded;
+    if (is_excluded) mounts_.leave_out(item, kExcludedReason);
+    return inventory_.entries.emplace_back(NodeInventory::Entry{
+        .item = std::move(item), .is_skipped = row.is_skipped, .is_excluded = is_excluded});
   }
 
   const BackupEngine& engine_;
   const NodeRequest& request_;
   UnreadItems& unread_;
   const MountUsers users_;
-  BindSelection binds_;
   Ledger ledger_;
+  InventoryMounts mounts_;
   NodeInventory inventory_;
 };
 

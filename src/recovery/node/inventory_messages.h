@@ -1,5 +1,6 @@
 // What a node reports of its items, and the labels that select them. The JSON keys are frozen.
 #pragma once
+#include "model/backup_mount.h"
 #include "model/backups_json.h"
 
 namespace panal {
@@ -9,7 +10,11 @@ inline constexpr const char* kBackupBindsLabel = "panal.backup.binds";
 // On a container or a service. The value is the longest time for which a backup may suspend it.
 inline constexpr const char* kBackupMaxPauseLabel = "panal.backup.max-pause";
 
-// kBackupLabel and the labels above, for the services that have any, by name.
+// The leader adds this to a service's labels. Each line is "SOURCE:TARGET" of a read-only bind mount that no
+// user's grant confines. The source is empty if it has a template.
+inline constexpr const char* kAdminMountsKey = "admin-mounts";
+
+// The labels of backups, for the services that have any, by name.
 using ServiceLabels = std::map<std::string, std::map<std::string, std::string>>;
 
 // What one node has. An item has no repository or copy yet.
@@ -25,6 +30,7 @@ struct NodeInventory {
     bool is_replaceable = false;
     bool is_switched_off = false;  // It is skipped because the setting for all bind mounts has ended.
     bool is_unlisted = false;      // The copy of a cluster volume is from before this swarm.
+    bool is_excluded = false;      // It is skipped because of kBackupExcludeLabel, and `uncovered` says so.
   };
   std::vector<Entry> entries;
   std::vector<std::string> uncovered;
@@ -32,6 +38,7 @@ struct NodeInventory {
   std::vector<BackupItem> discarded;  // what a person has removed by name; `copy.time` says when
   int64_t container_count = 0;
   std::string containers;
+  std::vector<BackupMount> mounts;  // only if a person waits for the inventory
 };
 
 template <class A>
@@ -45,6 +52,7 @@ void fields(A& a, NodeInventory::Entry& e) {
   a.opt("Replaceable", e.is_replaceable);
   a.opt("SwitchedOff", e.is_switched_off);
   a.opt("Unlisted", e.is_unlisted);
+  a.opt("Excluded", e.is_excluded);
 }
 template <class A>
 void fields(A& a, NodeInventory& inventory) {
@@ -54,6 +62,7 @@ void fields(A& a, NodeInventory& inventory) {
   a.opt("Discarded", inventory.discarded);
   a.opt("ContainerCount", inventory.container_count);
   a.opt("Containers", inventory.containers);
+  a.opt("Mounts", inventory.mounts);
 }
 
 }  // namespace panal

@@ -20,6 +20,10 @@ void fields(A& a, LedgerEntry& entry) {
   a.opt("Skipped", entry.is_skipped);
   a.opt("Replaceable", entry.is_replaceable);
   optional_time_field(a, "CreatedAt", entry.created);
+  a.opt("Excluded", entry.is_excluded);
+  a.opt("Spool", entry.is_spool);
+  a.opt("Anonymous", entry.is_anonymous);
+  a.opt("Large", entry.is_large);
 }
 
 // The previous backup supplies the path of a damaged row again.
@@ -38,6 +42,11 @@ Result<> write_ledger(Database& db, const Ledger& before, const Ledger& after) {
     if (!before.contains(name) || before.at(name) != entry)
       TRYV(db.put(kLedgerRow, name, encode_json(entry)));
   return {};
+}
+
+Result<> record_anonymous_volume(Database& db, const Volume& volume) {
+  return db.put(kLedgerRow, volume.name,
+                encode_json(LedgerEntry{.created = volume.created, .is_anonymous = true}));
 }
 
 void record_discarded(const BackupEngine& engine, BackupItem item) {

@@ -10,22 +10,19 @@ namespace panal {
 
 static constexpr Duration kDefaultBackupPause = 1min, kMaxBackupPause = 24h;
 
-std::string mounted_path(const MountPoint& mount) {
-  return clean_absolute_path(mount.source + "/" + mount.subpath);
-}
+bool is_workload(const Container& container) { return !container.is_build_step && !container.is_system; }
 
-std::string host_path_of(const MountPoint& mount, Volumes& volumes) {
-  if (mount.type == "bind") return mounted_path(mount);
-  const auto volume = volumes.find(mount.name);
-  return volume && (*volume)->driver == "local" ? BackupItem{.options = (*volume)->options}.host_path() : "";
+bool is_ended_task(const Container& container) {
+  return container.managed_by_swarm && !is_up(container.state.phase);
 }
 
 MountUsers::MountUsers(Containers& containers, ServiceLabels service_labels)
-    : service_labels_(std::move(service_labels)) {
-  for (const auto& [id, live] : containers.all())
+    : volumes_(containers.volumes()), service_labels_(std::move(service_labels)) {
+  for (const auto& [id, live] : containers.all()) all_.push_back(live);
+  for (const LivePtr& live : all_)
     for (const MountPoint& mount : live->record.mounts) {
       if (mount.type != "volume" && mount.type != "bind") continue;
-      std::vector<LivePtr>& users = users_[mount.type == "bind" ? mounted_path(mount) : mount.name];
+      std::vector<LivePtr>& users = users_[item_name_of(mount)];
       if (users.empty() || users.back() != live) users.push_back(live);
       if (mount.type == "bind" && !mount.subpath.empty())
         grants_[mounted_path(mount)] = clean_absolute_path(mount.source);
@@ -43,23 +40,75 @@ const std::vector<LivePtr>& MountUsers::of(const BackupItem& item) const {
   return users == users_.end() || item.kind == BackupKind::kImage ? kNone : users->second;
 }
 
-std::string label_value(const Labels& labels, const char* key) {
-  const auto label = labels.find(key);
-  return label == labels.end() ? "" : label->second;
+std::string MountUsers::service_label_of(const Container& container, const char* key) const {
+  const auto service =
+      service_labels_.find(label_value(container.config.labels, "com.docker.swarm.service.name"));
+  return service == service_labels_.end() ? "" : label_value(service->second, key);
 }
 
 std::string MountUsers::label_of(const Container& container, const char* key) const {
   std::string own = label_value(container.config.labels, key);
-  if (!own.empty() || !container.managed_by_swarm) return own;
-  const auto service =
-      service_labels_.find(label_value(container.config.labels, "com.docker.swarm.service.name"));
-  return service == service_labels_.end() ? "" : label_value(service->second, key);
+  return own.empty() && container.managed_by_swarm ? service_label_of(container, key) : own;
+}
+
+NamedMounts MountUsers::mounts_in_label(const Container& container, const char* key) const {
+  return find_named_mounts(label_of(container, key), container, volumes_);
+}
+
+bool MountUsers::is_admins_mount(const Container& container, const MountPoint& mount) const {
+  if (!container.managed_by_swarm || mount.type != "bind") return true;
+  const std::string target = ":" + clean_absolute_path(mount.destination);
+  return std::ranges::any_of(
+      split(service_label_of(container, kAdminMountsKey), '\n'),
+      [&](const std::string& line) { return line == target || line == mounted_path(mount) + target; });
+}
+
+std::vector<LivePtr> MountUsers::current_users(const BackupItem& item) const {
+  std::vector<LivePtr> users = of(item);
+  std::erase_if(users, [](const LivePtr& user) { return is_ended_task(user->record); });
+  if (users.empty() && !of(item).empty())
+    users.push_back(std::ranges::max(of(item), {}, [](const LivePtr& user) { return user->record.created; }));
+  return users;
+}
+
+bool MountUsers::is_excluded(const BackupItem& item) const {
+  const auto volume = volumes_.find(item.name);
+  if (volume && !label_value((*volume)->labels, kBackupLabel).empty()) return false;
+  bool is_listed = false;
+  for (const LivePtr& user : current_users(item)) {
+    if (mounts_in_label(user->record, kBackupExcludeLabel).items.contains(item.name))
+      is_listed = true;
+    else if (parse_backup_mode(label_of(user->record, kBackupLabel)) != BackupMode::kSkip)
+      return false;
+  }
+  return is_listed;
+}
+
+// Images declare volumes there for temporary files.
+static bool is_scratch_directory(const std::string& destination) {
+  return std::ranges::any_of(std::array{"/tmp", "/var/tmp", "/run", "/var/run", "/var/cache"},
+                             [&destination](const char* dir) { return is_within(destination, dir); });
+}
+
+bool MountUsers::is_spool(const BackupItem& item) const {
+  const std::vector<LivePtr> users = current_users(item);
+  size_t marking_count = 0;
+  for (const LivePtr& user : users) {
+    const bool has_marked = mounts_in_label(user->record, kBackupSpoolLabel).items.contains(item.name);
+    marking_count += has_marked ? 1 : 0;
+    for (const MountPoint& mount : user->record.mounts)
+      if (mount.rw && item_name_of(mount) == item.name &&
+          (has_marked || (item.is_anonymous && is_scratch_directory(mount.destination))))
+        return true;
+  }
+  return marking_count > 0 && marking_count == users.size();
 }
 
 BackupMode MountUsers::mode_of(const BackupItem& item) const {
   const std::vector<LivePtr>& users = of(item);
   if (const std::string own = label_value(item.labels, kBackupLabel); !own.empty() || users.empty())
     return parse_backup_mode(own);
+  if (is_excluded(item)) return BackupMode::kSkip;
   const auto mode_of_user = [this](const LivePtr& user) {
     return parse_backup_mode(label_of(user->record, kBackupLabel));
   };

@@ -2,23 +2,29 @@
 #pragma once
 #include "recovery/node/engine.h"
 #include "recovery/node/messages.h"
+#include "recovery/node/mount_labels.h"
 
 namespace panal {
 
-// The source of a confined bind mount is the granted directory above it.
-std::string mounted_path(const MountPoint& mount);
-// It is empty for a volume whose data is not in a directory of the user's.
-std::string host_path_of(const MountPoint& mount, Volumes& volumes);
-std::string label_value(const Labels& labels, const char* key);
+// Whether the container is a user's, as opposed to one that Panal runs for itself.
+bool is_workload(const Container& container);
+// Such a container may have the mounts and the labels of an earlier version of its service.
+bool is_ended_task(const Container& container);
 
 // The containers of this node at one moment, by the volumes and directories that they mount.
 class MountUsers {
  public:
   MountUsers(Containers& containers, ServiceLabels service_labels);
 
-  // Includes the containers that do not run.
+  // These two include the containers that do not run.
+  const std::vector<LivePtr>& all() const { return all_; }
   const std::vector<LivePtr>& of(const BackupItem& item) const;
   BackupMode mode_of(const BackupItem& item) const;
+  // Whether a container excludes it, all others exclude or skip it, and it has no label of its own.
+  bool is_excluded(const BackupItem& item) const;
+  // Whether a container that can write to it has marked it as a spool directory, or all have. An anonymous
+  // volume at a path such as /tmp needs no label.
+  bool is_spool(const BackupItem& item) const;
   // Returns the running containers that can write to the item, also through a path above or below it. With
   // kPause and kStop, it adds those that mount it read-only.
   std::vector<LivePtr> to_suspend(const BackupItem& item, BackupMode mode) const;
@@ -33,9 +39,18 @@ class MountUsers {
                                          Duration timeout = kShareTimeout) const;
   // Returns the container's label, or else its service's.
   std::string label_of(const Container& container, const char* key) const;
+  NamedMounts mounts_in_label(const Container& container, const char* key) const;
+  // Whether it is known that no grant to a user with the role deploy has allowed the read-only mount.
+  bool is_admins_mount(const Container& container, const MountPoint& mount) const;
 
  private:
+  std::string service_label_of(const Container& container, const char* key) const;
+  // Returns the users whose labels are up to date.
+  std::vector<LivePtr> current_users(const BackupItem& item) const;
+
+  Volumes& volumes_;
   const ServiceLabels service_labels_;
+  std::vector<LivePtr> all_;
   std::map<std::string, std::vector<LivePtr>> users_;  // by the name of a volume, or by an absolute path
   // The running ones with write access. A volume that binds a directory is listed under that path.
   std::map<std::string, std::vector<LivePtr>> writers_;

@@ -6,6 +6,9 @@
 
 namespace panal {
 
+// Whether a backup has the container's record, so that a restore creates it again.
+bool is_restorable(const Container& container);
+
 struct StandaloneRecords {
   int64_t count = 0;          // of the containers
   std::string text;           // See standalone_format.h. It is empty if there is nothing to restore.

@@ -13,13 +13,16 @@ namespace panal {
 // Escaping can double the text, and a message between nodes and a manifest each hold 64 MiB.
 static constexpr size_t kMaxStandaloneBytes = 8 << 20;
 
+bool is_restorable(const Container& container) {
+  return !container.managed_by_swarm && !container.is_build_step && !container.is_system &&
+         !container.host.auto_remove && container.desired_state != DesiredState::kRemoved;
+}
+
 // Returns the running containers first, and then the newest ones.
 static std::vector<const Container*> list_standalone(const Containers& containers) {
   std::vector<const Container*> found;
   for (const auto& [id, live] : containers.all())
-    if (const Container& c = live->record; !c.managed_by_swarm && !c.is_build_step && !c.is_system &&
-                                           !c.host.auto_remove && c.desired_state != DesiredState::kRemoved)
-      found.push_back(&c);
+    if (is_restorable(live->record)) found.push_back(&live->record);
   std::ranges::stable_sort(found, std::greater(), [](const Container* c) {
     return std::pair(is_running(c->state.phase), c->created);
   });

@@ -8,6 +8,7 @@
 #include "engine/images/pull.h"
 #include "engine/networks/properties.h"
 #include "image/reference.h"
+#include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
 #include "recovery/node/standalone_order.h"
@@ -216,11 +217,24 @@ class StandaloneRestore {
 
   // ---- Containers
 
+  // The download has created the volume by name. It gets no owner, because a daemon that starts before the
+  // container exists would remove it as an orphan.
+  Task<Result<>> make_anonymous(std::string name) {
+    const auto downloaded = engine_.volumes.find(name);
+    if (!downloaded) co_return Result<>{};
+    Volume volume = **downloaded;
+    volume.anonymous = true;
+    CO_TRYV(record_anonymous_volume(engine_.db, volume));
+    co_return co_await engine_.volumes.import(std::move(volume));
+  }
+
   Task<Result<>> create_volumes(Container& c) {
     for (MountPoint& mount : c.mounts) {
       if (!saved_volume(mount)) continue;
+      const bool is_restored = std::ranges::count(request_.restored, mount.name) > 0;
       // A new volume gets its owner and its first files from the image.
-      if (std::ranges::count(request_.restored, mount.name) == 0) mount.copy_up = true;
+      if (!is_restored) mount.copy_up = true;
+      if (is_restored && saved_volume(mount)->anonymous) CO_TRYV(co_await make_anonymous(mount.name));
       if (engine_.volumes.find(mount.name)) continue;
       Volume volume = *saved_volume(mount);
       volume.created = engine_.restic.loop.wall_now();  // It must not pass for the original.

@@ -9,7 +9,9 @@
 #include "recovery/restore/item_restore.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/node_calls.h"
+#include "recovery/restore/overlaps.h"
 #include "recovery/restore/succession.h"
+#include "recovery/restore/waiting_containers.h"
 #include "recovery/state/item_users.h"
 #include "recovery/state/swarm_backup.h"
 #include "swarm/control/lookup.h"
@@ -107,6 +109,37 @@ static Result<std::vector<BackupItem>> plan_succession(const BackupContext& cont
   return items;
 }
 
+// Returns the items that did not return, and the first error.
+static Task<std::pair<std::vector<BackupItem>, Result<>>> download_node_items(ItemRestore& restore,
+                                                                              std::vector<BackupItem> items,
+                                                                              std::string node_id) {
+  std::vector<BackupItem> failed;
+  Result<> first;
+  for (const BackupItem& item : items) {
+    const auto comes_first = [&item](const BackupItem& other) {
+      return covers(other, item) || !nested_path(other, item).empty();
+    };
+    Result<> result = first;
+    if (std::ranges::none_of(failed, comes_first))
+      result = co_await restore.download(std::vector(1, item), node_id, {.keeps_original = true});
+    if (!result) failed.push_back(item);
+    if (first) first = result;
+    if (!result && result.error().code == Code::kCancelled) co_return std::pair(items, result);
+  }
+  co_return std::pair(failed, first);
+}
+
+static Error describe_partial_succession(Error first, const std::vector<BackupItem>& failed,
+                                         const std::vector<std::string>& notes) {
+  std::vector<std::string> lines = {std::move(first.message)};
+  for (const BackupItem& item : failed) lines.push_back(item.description() + " is not restored");
+  lines.insert(lines.end(), notes.begin(), notes.end());
+  lines.emplace_back(
+      "the containers that need no such item are back: remove the cause, and repeat the command");
+  first.message = join(lines, "\n");
+  return first;
+}
+
 Task<Result<ItemsRestoreResult>> restore_node(const BackupContext& context, BackupSelection selection,
                                               Cancel cancel) {
   CO_TRY(const ManagerPtr manager, context.swarm.require_manager());
@@ -128,23 +161,33 @@ Task<Result<ItemsRestoreResult>> restore_node(const BackupContext& context, Back
   CO_TRY(const BackupNode former, find_lost_node(manager->store(), manifest, selection.node));
   ItemRestore restore(context, archive);
   CO_TRY(const auto items, plan_succession(context, manifest, former, successor, restore));
-  for (const BackupItem& item : items)
-    CO_TRYV(co_await restore.download(std::vector(1, item), successor.meta.id, {.keeps_original = true}));
+  const auto downloads = co_await download_node_items(restore, items, successor.meta.id);
+  const auto& [failed, downloaded] = downloads;
+  if (cancel->is_cancelled()) CO_TRYV(Result(downloaded));
 
   // The labels release the services that wait for the node, so they follow the data.
   std::vector<std::string>& notes = restore.result.notes;
-  CO_TRY(const auto constraints, co_await hand_over_to(context, former, successor.meta.id));
-  notes.insert(notes.end(), constraints.begin(), constraints.end());
-  if (Command moves = move_slots_to(
-          {.store = manager->store(), .entropy = context.entropy, .now = context.loop.wall_now()},
-          restore.restored, successor.meta.id, notes);
-      !moves.empty())
-    CO_TRYV(co_await manager->propose(std::move(moves)));
-  if (!former.containers.empty()) {
-    CO_TRY(const auto unstarted, co_await restore_containers_on(context, successor.meta.id, former.containers,
-                                                                restore.restored, cancel));
-    notes.insert(notes.end(), unstarted.begin(), unstarted.end());
+  const auto is_for_services = [&manager](const BackupItem& item) {
+    return !services_needing(manager->store(), item).empty() ||
+           (item.kind == BackupKind::kImage && !item.is_node_image);
+  };
+  if (std::ranges::none_of(failed, is_for_services)) {
+    CO_TRY(const auto constraints, co_await hand_over_to(context, former, successor.meta.id));
+    notes.insert(notes.end(), constraints.begin(), constraints.end());
+    if (Command moves = move_slots_to(
+            {.store = manager->store(), .entropy = context.entropy, .now = context.loop.wall_now()},
+            restore.restored, successor.meta.id, notes);
+        !moves.empty())
+      CO_TRYV(co_await manager->propose(std::move(moves)));
   }
+  if (!former.containers.empty()) {
+    CO_TRY(std::string records, without_waiting_containers(former.containers, failed));
+    const auto unstarted = co_await restore_containers_on(context, successor.meta.id, std::move(records),
+                                                          restore.restored, cancel);
+    if (!unstarted) co_return fail(downloaded ? unstarted.error() : downloaded.error());
+    notes.insert(notes.end(), unstarted->begin(), unstarted->end());
+  }
+  if (!downloaded) co_return fail(describe_partial_succession(downloaded.error(), failed, notes));
   CO_TRY(const auto homes, co_await move_homes_to(context, former, successor.meta.id));
   notes.insert(notes.end(), homes.begin(), homes.end());
   co_return std::move(restore.result);

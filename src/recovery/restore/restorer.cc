@@ -6,6 +6,7 @@
 #include "recovery/backups/survey.h"
 #include "recovery/restore/node_calls.h"
 #include "recovery/restore/overlaps.h"
+#include "recovery/restore/waiting_containers.h"
 #include "swarm/control/volumes.h"
 
 namespace panal {
@@ -188,21 +189,37 @@ Task<void> Restorer::download(Attempt<RestoreItem>& attempt, BackupArchive archi
 
 // ---- Labels and containers
 
-// Returns the former node's items that its successor has, or nullopt while its containers lack some.
-static std::optional<std::vector<BackupItem>> find_container_data(const RestoreState& restore,
-                                                                  const FormerNode& former) {
-  std::vector<BackupItem> restored;
+// Returns nullopt while an item of the containers has yet to get its first attempt, or to end it.
+std::optional<Restorer::ContainerData> Restorer::find_container_data(const RestoreState& restore,
+                                                                     const FormerNode& former) {
+  ContainerData data;
   for (const RestoreItem& entry : restore.items) {
     if (entry.item.node_id != former.node.id) continue;
     const auto is_service = [](const BackupOwner& owner) { return owner.container.empty(); };
     const bool is_only_for_services = entry.item.owners.empty()
                                           ? !entry.item.is_per_node()
                                           : std::ranges::all_of(entry.item.owners, is_service);
-    if (!entry.has_ended() && !is_only_for_services && entry.item.has_copy()) return std::nullopt;
     if (entry.step == RestoreStep::kDone && entry.node_id == former.successor_id)
-      restored.push_back(entry.item);
+      data.restored.push_back(entry.item);
+    if (entry.has_ended() || is_only_for_services || !entry.item.has_copy()) continue;
+    // An item that is retried keeps the message of its failure.
+    if (entry.message.empty()) return std::nullopt;
+    data.awaited.push_back(entry.item);
   }
-  return restored;
+  return data;
+}
+
+// Many waits end by themselves within moments, and the containers should then start together.
+bool Restorer::is_worth_an_attempt(ItemWait& wait, const FormerNode& former,
+                                   const std::vector<BackupItem>& awaited) const {
+  constexpr Duration kSettleTime = 3s;
+  std::vector<std::string> names;
+  names.reserve(awaited.size());
+  for (const BackupItem& item : awaited) names.push_back(item.description());
+  if (names != wait.items) wait = {std::move(names), context_.loop.now()};
+  if (awaited.empty()) return true;
+  if (context_.loop.now() < wait.since + kSettleTime) return false;
+  return !std::exchange(wait.has_had_attempt, true) || former.containers != RestoreStep::kWaiting;
 }
 
 void Restorer::start_successions(Session& session, const BackupSettings& settings, RestoreState& restore) {
@@ -213,42 +230,46 @@ void Restorer::start_successions(Session& session, const BackupSettings& setting
     if (!attempt.outcome.successor.empty() && attempt.outcome.successor_id == former.successor_id)
       former = attempt.outcome;
     if (!former.is_in_progress() || context_.loop.now() < attempt.retry_at) continue;
-    auto restored = former.has_labels ? find_container_data(restore, former) : std::vector<BackupItem>();
-    if (!restored) continue;
-    if (former.has_labels && former.containers == RestoreStep::kPending)
+    auto data = former.has_labels ? find_container_data(restore, former) : ContainerData{};
+    if (!data || !is_worth_an_attempt(session.waits[index], former, data->awaited)) continue;
+    if (former.has_labels && former.containers != RestoreStep::kFailed)
       former.containers = RestoreStep::kRunning;
     attempt.outcome = former;
     attempt.retry_at = MonoTime::max();
     session.jobs.spawn(
-        succeed(attempt, context_.open(settings, session.cancel), restore.backup_id, std::move(*restored)));
+        succeed(attempt, context_.open(settings, session.cancel), restore.backup_id, std::move(*data)));
   }
 }
 
-// The labels come first, and the containers in a second call. The last call also moves the projects' homes.
+// The labels come first. The containers follow in further calls, as their data returns. The last call also
+// moves the projects' homes.
 Task<void> Restorer::succeed(Attempt<FormerNode>& attempt, BackupArchive archive, std::string backup_id,
-                             std::vector<BackupItem> restored) {
+                             ContainerData data) {
   FormerNode& former = attempt.outcome;
   const auto create_containers = [&]() -> Task<Result<std::vector<std::string>>> {
     CO_TRY(const BackupManifest manifest, co_await archive.read_manifest(backup_id));
     const auto node = std::ranges::find(manifest.nodes, former.node.id, &BackupNode::id);
-    co_return co_await restore_containers_on(context_, former.successor_id,
-                                             node == manifest.nodes.end() ? "" : node->containers, restored,
+    CO_TRY(std::string records,
+           without_waiting_containers(node == manifest.nodes.end() ? "" : node->containers, data.awaited));
+    co_return co_await restore_containers_on(context_, former.successor_id, std::move(records), data.restored,
                                              archive.cancel());
   };
   const auto take_step = [&]() -> Task<Result<std::vector<std::string>>> {
     CO_TRY(auto done,
            co_await (former.has_labels ? create_containers()
                                        : hand_over_to(context_, former.node, former.successor_id)));
-    if (!former.has_labels && former.lacks_containers()) co_return done;
+    if (former.has_labels ? !data.awaited.empty() : former.lacks_containers()) co_return done;
     CO_TRY(const auto homes, co_await move_homes_to(context_, former.node, former.successor_id));
     done.insert(done.end(), homes.begin(), homes.end());
     co_return done;
   };
   const auto notes = co_await take_step();
-  if (former.has_labels) former.containers = notes ? RestoreStep::kDone : RestoreStep::kFailed;
+  const RestoreStep success = data.awaited.empty() ? RestoreStep::kDone : RestoreStep::kWaiting;
+  if (former.has_labels) former.containers = notes ? success : RestoreStep::kFailed;
   former.has_labels |= notes.has_value();
   former.error = notes ? "" : limit_node_text(notes.error().message);
-  if (notes) former.messages.insert(former.messages.end(), notes->begin(), notes->end());
+  for (const std::string& note : notes.value_or(std::vector<std::string>()))
+    if (std::ranges::count(former.messages, note) == 0) former.messages.push_back(note);
   attempt.retry_at = context_.loop.now() + (notes ? Duration{} : attempt.backoff.next_delay());
   progress_.notify(context_.loop);
 }

@@ -20,6 +20,12 @@ class Restorer {
     Backoff backoff{2s, 1min};
     MonoTime retry_at;
   };
+  // The items that some containers of a former node wait for.
+  struct ItemWait {
+    std::vector<std::string> items;
+    MonoTime since;
+    bool has_had_attempt = false;  // of the other containers
+  };
   // It lasts for as long as this node leads one restore.
   struct Session {
     std::string writer;
@@ -27,11 +33,21 @@ class Restorer {
     Scope jobs;
     std::map<size_t, Attempt<RestoreItem>> items;  // by index
     std::map<size_t, Attempt<FormerNode>> nodes;
+    std::map<size_t, ItemWait> waits;
     NodeInventories inventories;
     std::map<std::string, MonoTime> next_surveys;  // by node ID
     MonoTime next_write;
   };
 
+  // The items of a former node that its successor has, and those that have failed or wait.
+  struct ContainerData {
+    std::vector<BackupItem> restored, awaited;
+  };
+
+  static std::optional<ContainerData> find_container_data(const RestoreState& restore,
+                                                          const FormerNode& former);
+  bool is_worth_an_attempt(ItemWait& wait, const FormerNode& former,
+                           const std::vector<BackupItem>& awaited) const;
   // Returns the writer of the restore that this node leads, or an empty string.
   std::string find_work() const;
   // Returns whether anything is left to do.
@@ -43,7 +59,7 @@ class Restorer {
   Task<void> survey(Session& session, std::string node_id, NodeRequest request);
   Task<void> download(Attempt<RestoreItem>& attempt, BackupArchive archive, NodeRequest request);
   Task<void> succeed(Attempt<FormerNode>& attempt, BackupArchive archive, std::string backup_id,
-                     std::vector<BackupItem> restored);
+                     ContainerData data);
 
   const BackupContext& context_;
   Event progress_;

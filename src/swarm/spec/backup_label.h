@@ -1,4 +1,4 @@
-// The label that says how a backup reads a volume.
+// The labels that say how a backup reads a volume.
 #pragma once
 #include <string>
 #include <string_view>
@@ -9,6 +9,10 @@ namespace panal {
 
 // On a volume, a container or a service. The value is "live", "pause", "stop" or "skip".
 inline constexpr const char* kBackupLabel = "panal.backup";
+// On a container or a service. Each lists mounts by source, target or volume name: those to leave out, and
+// those whose files only pass through.
+inline constexpr const char* kBackupExcludeLabel = "panal.backup.exclude";
+inline constexpr const char* kBackupSpoolLabel = "panal.backup.spool";
 
 // What happens to the containers of an item while it is read. A later one overrides an earlier one.
 enum class BackupMode { kSkip, kLive, kUnlabeled, kInvalid, kPause, kStop };

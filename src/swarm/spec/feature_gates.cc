@@ -5,11 +5,13 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "model/backup_settings.h"
 #include "model/cluster_state.h"
 #include "model/loopback_ports.h"
 #include "model/traefik_entry_points.h"
 #include "model/users.h"
 #include "network/overlay_options.h"
+#include "store/objects.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/spec/policies.h"
 
@@ -221,6 +223,10 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
       std::ranges::any_of(std::views::values(store.stacks),
                           [](const StackHistory& history) { return history.home.has_value(); }))
     return unsupported_error(hostname, version, "projects with a home");
+  if (const auto backups = read_stored<BackupSettings>(store.objects);
+      parse_release(version) < kAllMountsRelease && backups && !backups->target.url.empty() &&
+      backups->coverage.needs_all_mounts_release())
+    return unsupported_error(hostname, version, "backups with --all-mounts or --include");
   if (parse_release(version) < kRelease15 && store.cluster.floating_address)
     return unsupported_error(hostname, version, kFloatingAddressFeature);
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())

@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include "model/backup_settings.h"
 #include "model/loopback_ports.h"
+#include "store/objects.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -66,6 +68,18 @@ TEST_CASE("an older node cannot become a manager once the swarm has stored objec
   c.store.cluster.documents.clear();
   c.store.objects["users"] = {};
   CHECK(!check_manager_release(c.store, "old", "0.12.0"));
+}
+
+TEST_CASE("an older node cannot become a manager once the backups cover all mounts") {
+  test::Cluster c;
+  const auto admits_older = [&c](const BackupCoverage& coverage) {
+    const BackupSettings settings{.target = {.url = "/backups"}, .coverage = coverage};
+    c.store.objects[settings.kObjectId] = make_stored_object(settings.kObjectId, encode_json(settings));
+    return check_manager_release(c.store, "old", "0.18.0").has_value();
+  };
+  CHECK(admits_older({.includes_binds = true}));
+  CHECK(!admits_older({.includes_all = true}));
+  CHECK(!admits_older({.included = {"/mnt/nas"}}));
 }
 
 TEST_CASE("an older node cannot become a manager once the ingress has a further port") {

@@ -1,8 +1,10 @@
 """Grants of paths on the host."""
 
 import os
+import re
 
 from access.base import ShopCase, bind, spec
+from panal_cli import panal
 
 ONE_TASK = {"Mode": {"Replicated": {"Replicas": 1}}}
 
@@ -61,4 +63,20 @@ class BindGrantTest(ShopCase):
         self.assertIn("end the backups of " + uploads, self.denial(spec("shop_web", bind(uploads))))
         self.assertIn("remove panal.backup=skip", self.denial(spec("shop_web", bind(uploads), Labels={"panal.backup.binds": "/host", "panal.backup": "skip"})))
         self.assertIn("lists /srv/bank", self.denial(spec("shop_web", bind(uploads), labels={"panal.backup.binds": "/host,/srv/bank"})))
+        for label in ("panal.backup.exclude", "panal.backup.spool"):
+            self.assertIn("remove " + label, self.denial(spec("shop_web", bind(uploads), Labels={"panal.backup.binds": "/host", label: "/host"})))
         self.accepted(self.user, spec("shop_web"))
+
+    def test_backups_cover_no_path_that_the_user_may_only_read(self):
+        granted, uploads, settings, cache, target = (self.host.scratch + "/" + name for name in ("granted", "shop/uploads", "settings", "shop/cache", "nas"))
+        for path in (granted, settings, cache, target):
+            os.mkdir(path)
+        self.update_user("--bind-add", granted + ":ro", "--bind-add", self.directory).check()
+        mounts = bind(granted, ReadOnly=True), bind(uploads, Target="/uploads"), bind(cache, Target="/cache")
+        self.accepted(self.user, spec("shop_web", *mounts, labels={"panal.backup.exclude": "/cache"}) | ONE_TASK)
+        self.accepted(self.host, spec("bank_web", bind(settings, ReadOnly=True)) | ONE_TASK)
+        for name in ("shop_web", "bank_web"):
+            self.cluster.wait_tasks(name, 1)
+        listing = panal(self.host, "backup", "target", target).check().err
+        self.assertEqual(set(re.findall(r"yes +bind mount (\S+)", listing)), {uploads, settings})
+        self.assertIn(f"{granted} of service shop_web: it is a read-only mount of a path that is granted to a user", listing)

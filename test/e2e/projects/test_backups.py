@@ -77,7 +77,7 @@ class ProjectBackupTest(RecoveryCase):
         laptop.describe(db=service(volumes=["./data:/data", "./db.conf:/db.conf:ro"]))
         laptop.commit()
         laptop.deploy().check()
-        self.set_target(self.storage.directory())
+        self.set_target(self.storage.directory(), "--bind-mounts", "labeled")
         self.assertEqual([name for name in self.items() if "/projects/" in name], [home.data_root + "/projects/shop/db.conf"])
         self.assertIn("--bind-mounts all", self.panal("backup", "status").check().out)
 

@@ -132,7 +132,7 @@ class LostHostTest(ContainerCase):
         self.panal("network", "create", "--subnet", "10.98.0.0/24", "other", node=2).check()
         self.run_container("moved", "--network", "own", "alpine")
         target = self.storage.directory()
-        key = self.set_target(target)
+        key = self.set_target(target, "--bind-mounts", "labeled")
         self.cluster.power_off(1)
         os.unlink(settings)
 

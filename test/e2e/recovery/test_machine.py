@@ -30,7 +30,7 @@ class MachineTest(RecoveryCase):
         self.panal("create", "--name", "app", "-l", "panal.backup.binds=/site", "-v", shared + ":/site", "-v", "/usr/share:/usr/share", "-v", "/cache", "app").check()
         self.panal("volume", "create", "--label", "panal.backup=skip", "scratch").check()
         target = self.storage.directory()
-        key = self.set_target(target)
+        key = self.set_target(target, "--bind-mounts", "labeled")
         status = self.panal("backup", "status").check().out
         for text in ("is complete: 4 items", "bind mount /usr/share of container app", "anonymous volume at /cache", "volume scratch: it has the label"):
             self.assertIn(text, status)
