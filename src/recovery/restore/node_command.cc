@@ -5,11 +5,13 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
+#include "recovery/backups/item_records.h"
 #include "recovery/backups/setup.h"
 #include "recovery/restore/item_restore.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/node_calls.h"
 #include "recovery/restore/overlaps.h"
+#include "recovery/restore/rival_copies.h"
 #include "recovery/restore/succession.h"
 #include "recovery/restore/waiting_containers.h"
 #include "recovery/state/item_users.h"
@@ -78,6 +80,22 @@ static std::string explain_omission(const Store& store, const BackupItem& item, 
              : "";
 }
 
+// Returns the item and its rivals, without those that the user has forgotten.
+static std::vector<const BackupItem*> find_plausible_copies(const BackupManifest& manifest,
+                                                            const BackupItem& item,
+                                                            const std::vector<ItemDecision>& decisions) {
+  std::vector<const BackupItem*> copies = {&item};
+  for (const BackupItem& other : manifest.items) {
+    const auto forgets = [&other](const ItemDecision& decision) {
+      return decision.is_forgotten && decision.item_id == other.id;
+    };
+    if (is_rival(item, other) && place_of(other) == place_of(item) &&
+        std::ranges::none_of(decisions, forgets))
+      copies.push_back(&other);
+  }
+  return copies;
+}
+
 // Checks everything before the first download.
 static Result<std::vector<BackupItem>> plan_succession(const BackupContext& context,
                                                        const BackupManifest& manifest,
@@ -88,8 +106,10 @@ static Result<std::vector<BackupItem>> plan_succession(const BackupContext& cont
   TRYV(check_can_succeed(former, successor));
   std::vector<BackupItem> items;
   for (BackupItem& item : find_items_of_node(manifest, former.id)) {
+    const std::vector<const BackupItem*> copies = find_plausible_copies(manifest, item, decisions);
     const auto is_done = [&](const ItemDecision& decision) {
-      return decision.item_id == item.id && decision.node_id == successor.meta.id;
+      return std::ranges::count(copies, decision.item_id, &BackupItem::id) > 0 &&
+             decision.node_id == successor.meta.id;
     };
     const ClusterVolume* volume =
         item.kind == BackupKind::kClusterVolume ? store.volume_by_name(item.name) : nullptr;
@@ -99,6 +119,10 @@ static Result<std::vector<BackupItem>> plan_succession(const BackupContext& cont
       if (volume->primary == former.id) restore.result.notes.push_back(explain_lost_primary(item.name));
     } else if (const std::string reason = explain_omission(store, item, successor.meta.id); !reason.empty()) {
       restore.result.notes.push_back(fmt::format("{} was not restored: {}", item.description(), reason));
+    } else if (copies.size() > 1) {
+      const std::string command = "panal backup restore --to-node " + successor.meta.id + " --volume";
+      return fail(Code::kConflict, fmt::format("{}: {}, and then repeat this command", item.description(),
+                                               explain_rivals(copies, command)));
     } else {
       std::erase_if(item.owners, [](const BackupOwner& owner) { return owner.has_left; });
       TRYV(check_owners_stopped(store, item, successor.meta.id));

@@ -128,6 +128,8 @@ static std::optional<NodeRequest> make_download_request(const RestoreState& rest
   NodeRequest request{.keeps_original =
                           (!restore.is_rehearsal || entry.item.host_path().empty()) &&
                           (!restore.is_rollback || std::ranges::any_of(restore.nodes, is_awaited))};
+  request.replaces_data = restore.replaces_data(entry.item);
+  request.keeps_original &= !request.replaces_data;
   for (const RestoreItem& other : restore.items) {
     if (other.node_id != entry.node_id || other.node.empty()) continue;
     const std::string path = nested_path(other.item, entry.item);
