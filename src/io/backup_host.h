@@ -89,8 +89,9 @@ inline constexpr Duration kFileClockLag = std::chrono::milliseconds(10);
 
 // What has happened to a tree since some time.
 struct TreeSurvey {
-  bool has_changed = false;     // A tree that cannot be read counts as changed.
-  bool has_exact_times = true;  // Otherwise, its file system can hide a change.
+  bool has_changed = false;        // A tree that cannot be read counts as changed.
+  bool has_changed_entry = false;  // among those that can be read
+  bool has_exact_times = true;     // Otherwise, its file system can hide a change.
   int64_t entry_count = 0, size_bytes = 0, allocated_bytes = 0;
   int64_t changed_bytes = 0;  // the size of the files that have changed
 };
@@ -124,6 +125,8 @@ class BackupHost {
   // Call it before restic reads a directory that containers may write to.
   virtual Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) = 0;
   virtual Task<TreeSurvey> survey(std::string dir, WallTime since) = 0;
+  // It is false if the path cannot be examined.
+  virtual Task<bool> is_gone_or_changed(std::string path, WallTime since) = 0;
   // Whether the tree has a symbolic link with extended attributes, or with a target that is not UTF-8.
   virtual Task<bool> has_unusual_link(std::string dir) = 0;
   // Whether a container's writable layer has a file that Compose has copied into it.

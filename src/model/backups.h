@@ -3,6 +3,7 @@
 #pragma once
 #include <array>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ inline bool from_name(std::string_view name, BackupKind& kind) {
   return find_enum(kBackupKindNames, name, kind);
 }
 
+// Of a backup's ID, and the least that restic reports of any other snapshot's.
+inline constexpr size_t kShortSnapshotIdLength = 8;
+
 // The copy of one item in a restic repository.
 struct BackupCopy {
   std::string snapshot;  // the ID or its start; empty if there is no copy
@@ -27,6 +31,9 @@ struct BackupCopy {
   int64_t size_bytes = 0, added_bytes = 0;
   std::string warning;                // why the copy may be inconsistent
   bool has_lost_predecessor = false;  // The repository lacked the item's previous copy.
+  std::string flaw;                   // why the copy is not whole, which makes its backup partial
+  bool is_first_pass = false;         // The flaw is that the containers' pause has reached its limit.
+  std::string whole_backup;           // of a copy with a flaw: the last backup with a whole one, if any
 };
 
 // A service's slot, a Compose service or a standalone container that uses an item.
@@ -148,6 +155,7 @@ struct BackupGap {
   std::string node_id, node;
   bool is_node_down = false;
   std::string message;
+  bool has_flawed_copy = false;  // An automatic retry would get no better one.
 };
 
 // The table of contents of one backup, which the index repository stores.
@@ -169,6 +177,8 @@ struct BackupManifest {
   std::string cluster_id;
   std::vector<BackupNode> nodes;        // also the former ones that an item refers to
   std::vector<BackupItem> definitions;  // the volumes whose data is on a device or with a plugin
+  bool is_manual = false;               // These two are stored as tags. See BackupSummary.
+  std::string final_backup;
 };
 
 struct BackupSummary {
@@ -180,6 +190,34 @@ struct BackupSummary {
   int64_t sequence = 0;                         // orders the backups of a target without a clock
   bool is_foreign = false, is_damaged = false;  // as far as the swarm that lists it knows
   bool has_rival = false;                       // Another swarm was writing to the target, too.
+  bool is_dismissed = false;  // It is foreign, and the user has said that its writer is gone.
+  std::string job;            // See BackupJobLog. Releases up to 0.19.0 write none.
+  bool is_manual = false;     // A command has asked for it.
+  // The previous backup, if that has the final copy of an item which this one no longer lists.
+  std::string final_backup;
+  std::set<std::string> whole_backups;  // See BackupCopy::whole_backup.
+  WallTime expires;                     // if all scheduled backups succeed; zero if it does not expire
+};
+
+// Distinguishes a swarm's own work at the target from that of a clone. See recovery/storage/job_log.h.
+struct BackupJobLog {
+  std::vector<std::string> ids;  // of the latest jobs, the oldest first
+  int64_t first_sequence = 0;    // One of these jobs has written each of the swarm's backups from here on.
+  // The host names of the jobs' locks and copies, the current one last.
+  std::vector<std::string> hosts;
+  bool may_have_locks = false;             // A killed restic may have left one under the current name.
+  std::string former_writer;               // the name that the swarm has left to a clone
+  std::vector<std::string> clone_backups;  // the clone's among those that the swarm has inherited
+  int64_t dismissed_sequence = 0;          // The writers of foreign backups up to here are gone.
+};
+
+// The copies in one repository that are missing, or may lack data.
+struct DamagedCopies {
+  std::string repository;
+  std::string item;                    // its description
+  std::vector<std::string> snapshots;  // their short IDs
+  std::string current_item_id;         // set if the newest backup lists one of them
+  bool has_vanished = false;           // No backup can copy that item again.
 };
 
 // The outcome of one attempt to back up. The lists are cut short.
@@ -214,6 +252,11 @@ struct BackupState {
   std::string other_writer;                        // It has recently written to the target.
   uint64_t served_removal = 0;
   std::string removal_error;
+  BackupJobLog jobs;
+  std::vector<DamagedCopies> damaged_copies;  // The list is cut short.
+  // A check has read all data, so expiry can go on, provided that it leaves these backups alone.
+  bool is_damage_known = false;
+  std::vector<std::string> spare_backups;
 };
 
 enum class RestoreStep { kPending, kRunning, kWaiting, kFailed, kDone, kSkipped };

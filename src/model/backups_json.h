@@ -13,6 +13,9 @@ void fields(A& a, BackupCopy& c) {
   a.opt("AddedBytes", c.added_bytes);
   a.opt("Warning", c.warning);
   a.opt("LostPredecessor", c.has_lost_predecessor);
+  a.opt("Flaw", c.flaw);
+  a.opt("FirstPass", c.is_first_pass);
+  a.opt("WholeBackup", c.whole_backup);
 }
 template <class A>
 void fields(A& a, BackupOwner& o) {
@@ -83,6 +86,7 @@ void fields(A& a, BackupGap& g) {
   a.opt("Node", g.node);
   a.opt("NodeDown", g.is_node_down);
   a("Message", g.message);
+  a.opt("FlawedCopy", g.has_flawed_copy);
 }
 template <class A>
 void fields(A& a, BackupManifest& m) {
@@ -112,6 +116,26 @@ void fields(A& a, BackupSummary& s) {
   a.opt("Sequence", s.sequence);
   a.opt("Foreign", s.is_foreign);
   a.opt("Damaged", s.is_damaged);
+  a.opt("Manual", s.is_manual);
+  optional_time_field(a, "ExpiresAt", s.expires);
+}
+template <class A>
+void fields(A& a, BackupJobLog& l) {
+  a.opt("IDs", l.ids);
+  a.opt("FirstSequence", l.first_sequence);
+  a.opt("Hosts", l.hosts);
+  a.opt("MayHaveLocks", l.may_have_locks);
+  a.opt("FormerWriter", l.former_writer);
+  a.opt("CloneBackups", l.clone_backups);
+  a.opt("DismissedSequence", l.dismissed_sequence);
+}
+template <class A>
+void fields(A& a, DamagedCopies& d) {
+  a("Repository", d.repository);
+  a("Item", d.item);
+  a("Snapshots", d.snapshots);
+  a.opt("CurrentItemID", d.current_item_id);
+  a.opt("Vanished", d.has_vanished);
 }
 template <class A>
 void fields(A& a, BackupAttempt& b) {
@@ -148,6 +172,10 @@ void fields(A& a, BackupState& s) {
   a.opt("OtherWriter", s.other_writer);
   a.opt("ServedRemoval", s.served_removal);
   a.opt("RemovalError", s.removal_error);
+  a.opt("Jobs", s.jobs);
+  a.opt("DamagedCopies", s.damaged_copies);
+  a.opt("DamageKnown", s.is_damage_known);
+  a.opt("SpareBackups", s.spare_backups);
 }
 template <class A>
 void fields(A& a, RestoreItem& i) {

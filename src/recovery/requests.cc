@@ -6,6 +6,7 @@
 
 #include "model/alert_settings.h"
 #include "recovery/backups/setup.h"
+#include "recovery/backups/writer.h"
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/placement.h"
 #include "recovery/restore/plan.h"
@@ -88,6 +89,8 @@ Task<Result<>> resume_backups(const BackupContext& context, ResumeOptions option
   if (!options.abandons_items) CO_TRYV(check_restore_has_ended(before));
   if (!before.backup_id.empty()) {
     CO_TRY(current.inherited, co_await claim_target(context, current, options.takes_over, std::move(cancel)));
+  } else if (options.takes_over) {
+    CO_TRYV(co_await dismiss_other_writers(context, current, std::move(cancel)));
   }
   co_return co_await context.objects.edit_all([&](ObjectEdit& edit) -> Result<> {
     TRY(const auto restore, edit.get<RestoreState>());

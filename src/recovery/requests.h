@@ -8,7 +8,7 @@ namespace panal {
 Task<Result<>> pause_backups(const BackupContext& context);
 struct ResumeOptions {
   bool abandons_items = false;  // that are not restored yet
-  bool takes_over = false;      // from a swarm that has written to the target since the restore
+  bool takes_over = false;      // from another swarm or a clone that has written to the target
 };
 // Also ends a restore.
 Task<Result<>> resume_backups(const BackupContext& context, ResumeOptions options, Cancel cancel);

@@ -1,5 +1,7 @@
 #include "cli/backup/list.h"
 
+#include <algorithm>
+
 #include "cli/backup/selection.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
@@ -13,6 +15,7 @@ Result<int> list_offsite_backups(Session& session) {
   rows.reserve(backups.size());
   for (const BackupSummary& backup : backups)
     rows.push_back({{"CreatedAt", format_local_rfc3339(backup.time)},
+                    {"ExpiresAt", backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires)},
                     {"ID", backup.id},
                     {"Items", std::to_string(backup.item_count)},
                     {"Size", format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)},
@@ -26,8 +29,19 @@ Result<int> list_offsite_backups(Session& session) {
                                        {"STATE", "State"},
                                        {"ITEMS", "Items"},
                                        {"SIZE", "Size"},
-                                       {"WRITER", "Writer"}}};
+                                       {"WRITER", "Writer"},
+                                       {"EXPIRES AT", "ExpiresAt"}}};
   return print_list(session, list_spec, rows);
+}
+
+static void print_damaged_copies(Session& session, const BackupManifest& manifest) {
+  // A worker has no status, and can still show the backups at a target.
+  const BackupStatus status = client::BackupApi(session.client).status().value_or(BackupStatus{});
+  for (const DamagedCopies& copies : status.state.damaged_copies)
+    for (const BackupItem& item : manifest.items)
+      if (item.repository == copies.repository &&
+          std::ranges::count(copies.snapshots, item.copy.snapshot.substr(0, kShortSnapshotIdLength)) > 0)
+        print_error("Damaged: " + escape_control_characters(item.description() + " on " + item.node));
 }
 
 Result<int> show_backup(Session& session) {
@@ -44,7 +58,7 @@ Result<int> show_backup(Session& session) {
          {"Node", item.node},
          {"Repository", item.repository},
          {"Size", format_size(static_cast<double>(item.copy.size_bytes), /*digits=*/3)},
-         {"Snapshot", item.copy.snapshot.substr(0, 8)},
+         {"Snapshot", item.copy.snapshot.substr(0, kShortSnapshotIdLength)},
          {"Vanished", name_of(item.loss)}});
   const ListSpec list_spec{.go_type = "*backup.itemContext",
                            .columns = {{"KIND", "Kind"},
@@ -57,6 +71,7 @@ Result<int> show_backup(Session& session) {
                            .extra_columns = {{"REPOSITORY", "Repository"}, {"SNAPSHOT", "Snapshot"}},
                            .quiet_field = "Name"};
   TRYV(print_list(session, list_spec, rows));
+  print_damaged_copies(session, manifest);
   for (const BackupGap& gap : manifest.gaps)
     print_error("Missing: " + escape_control_characters(gap.message));
   for (const std::string& text : manifest.uncovered)

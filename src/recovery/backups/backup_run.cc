@@ -8,6 +8,7 @@
 #include "recovery/backups/content_check.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/backups/loss_report.h"
+#include "recovery/backups/retention.h"
 #include "recovery/backups/survey.h"
 #include "recovery/state/swarm_backup.h"
 #include "recovery/storage/history.h"
@@ -28,14 +29,15 @@ class BackupRun {
         report_(std::move(report)),
         outcome_(outcome) {}
 
-  Task<Result<BackupManifest>> run(std::vector<ItemDecision> decisions,
-                                   std::vector<std::string> damaged_repositories) {
-    CO_TRY(const auto backups, co_await archive_.list());
+  Task<Result<BackupManifest>> run(BackupOrder order) {
+    const std::vector<BackupSummary>& backups = order.backups;
     BackupManifest previous;
     if (const BackupSummary* newest = find_newest_own(backups)) {
       CO_TRY(previous, co_await archive_.read_manifest(newest->id));
     }
-    auto forgotten = apply_decisions(decisions, context_.objects.store(), previous);
+    previous_id_ = previous.id;
+    const std::vector<BackupItem> listed = previous.items;
+    auto forgotten = apply_decisions(order.decisions, context_.objects.store(), previous);
     const WallTime time = context_.loop.wall_now();
     const NodeRequest list_request = make_list_request(context_, settings_);
     service_labels_ = list_request.service_labels;
@@ -51,8 +53,10 @@ class BackupRun {
     if (const BackupSummary* other = find_other_writer(backups)) plan_.manifest.other_writer = other->writer;
     if (!store) plan_.manifest.documents = objects_to_documents(context_.objects.table());
     plan_.manifest.retired_repositories = previous.retired_repositories;
-    for (std::string& name : damaged_repositories)
+    for (std::string& name : order.damaged_repositories)
       if (!is_retired(name)) plan_.manifest.retired_repositories.push_back(std::move(name));
+    plan_.manifest.is_manual = order.is_manual;
+    if (!order.is_manual) keep_first_passes();
     co_await confirm_reused_copies(nodes);
     CO_TRYV(co_await prepare_repositories());
 
@@ -71,6 +75,7 @@ class BackupRun {
     supersede_items(continued, plan_.manifest);
     for (BackupItem& item : plan_.manifest.items)
       if (item.id.empty()) item.id = hex(context_.entropy.bytes(kItemIdLength / 2));
+    if (drops_final_copy(listed, plan_.manifest)) plan_.manifest.final_backup = previous_id_;
     auto id = co_await archive_.add(plan_.manifest, std::move(swarm));
     if (!id && id.error().is(kTargetFull)) {
       outcome_.full_repositories.insert(kIndexRepository);
@@ -84,6 +89,17 @@ class BackupRun {
   Result<> check_not_cancelled() const {
     if (archive_.cancel()->is_cancelled()) return fail(Code::kCancelled, "the backup was interrupted");
     return context_.objects.check_is_leader();
+  }
+
+  void keep_first_passes() {
+    for (auto& [node_id, indices] : plan_.uploads) {
+      const auto kept = std::ranges::stable_partition(indices, [this](size_t index) {
+        return !is_recent_first_pass(plan_.manifest.items[index].copy, settings_, plan_.manifest.time);
+      });
+      for (const size_t index : kept) record_flaw(index);
+      indices.erase(kept.begin(), kept.end());
+    }
+    std::erase_if(plan_.uploads, [](const auto& entry) { return entry.second.empty(); });
   }
 
   // A copy that the backup lists without an upload, such as an image's, may have been lost meanwhile.
@@ -143,7 +159,7 @@ class BackupRun {
     NodeRequest request{.operation = "upload",
                         .service_labels = service_labels_,
                         .target = archive_.target(),
-                        .writer = archive_.writer(),
+                        .writer = archive_.host_name(),
                         .pauses_writers = settings_.pauses_writers};
     std::map<uint64_t, size_t> awaited;
     for (const size_t index : indices) {
@@ -168,6 +184,9 @@ class BackupRun {
   }
 
   void record_upload(size_t index, NodeReply reply) {
+    reply.copy.flaw = limit_node_text(reply.copy.flaw);
+    const bool has_flaw = !reply.copy.flaw.empty();
+    if (has_flaw) reply.error.clear();
     if (reply.error.empty() && !is_snapshot_id(reply.copy.snapshot))
       reply.error = "the node has named no snapshot";
     if (reply.error.empty()) {
@@ -176,7 +195,9 @@ class BackupRun {
       if (const BackupItem& item = plan_.manifest.items[index]; !reply.warning.empty())
         plan_.manifest.uncovered.push_back(
             fmt::format("in {} on {}, {}", item.description(), item.node, limit_node_text(reply.warning)));
+      reply.copy.whole_backup = has_flaw ? find_whole_backup(plan_.manifest.items[index], previous_id_) : "";
       plan_.record_copy(index, repositories_.at(index), std::move(reply.copy));
+      if (has_flaw) record_flaw(index);
     } else {
       has_failed_upload_ = true;
       if (reply.is_target_full) outcome_.full_repositories.insert(repositories_.at(index));
@@ -193,6 +214,15 @@ class BackupRun {
                      store && is_node_down(*store, plan_.manifest.items[index].node_id));
   }
 
+  void record_flaw(size_t index) {
+    const BackupCopy& copy = plan_.manifest.items[index].copy;
+    std::string error = copy.flaw;
+    if (copy.is_first_pass) error += "; its copy was read live, and is doubtful";
+    if (!copy.whole_backup.empty()) error += "; backup " + copy.whole_backup + " keeps its last whole copy";
+    plan_.record_gap(index, std::move(error), /*is_node_down=*/false);
+    plan_.manifest.gaps.back().has_flawed_copy = true;
+  }
+
   void report_progress() const {
     report_(fmt::format("uploading: {} of {} items ({}) are done", finished_count_, upload_count_,
                         human_size(static_cast<double>(finished_bytes_))));
@@ -205,6 +235,7 @@ class BackupRun {
   BackupOutcome& outcome_;
   std::map<size_t, std::string> repositories_;  // of the uploads, by the index of the item
   ServiceLabels service_labels_;
+  std::string previous_id_;
   BackupPlan plan_;
   size_t upload_count_ = 0, finished_count_ = 0;
   int64_t finished_bytes_ = 0;
@@ -214,11 +245,10 @@ class BackupRun {
 }  // namespace
 
 Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
-                                std::vector<ItemDecision> decisions,
-                                std::vector<std::string> damaged_repositories, ReportActivity report) {
+                                BackupOrder order, ReportActivity report) {
   BackupOutcome outcome;
   BackupRun run(context, std::move(settings), archive, std::move(report), outcome);
-  outcome.manifest = co_await run.run(std::move(decisions), std::move(damaged_repositories));
+  outcome.manifest = co_await run.run(std::move(order));
   co_return outcome;
 }
 

@@ -12,9 +12,15 @@ struct BackupOutcome {
   bool has_lost_copies = false;             // The target lacks a copy that the previous backup lists.
 };
 
-// The items in `damaged_repositories` move to new ones, because restic does not write again what it lists.
+struct BackupOrder {
+  bool is_manual = false;
+  std::vector<BackupSummary> backups;  // at the target
+  std::vector<ItemDecision> decisions;
+  // Their items move to new ones, because restic does not write again what it lists.
+  std::vector<std::string> damaged_repositories;
+};
+
 Task<BackupOutcome> take_backup(const BackupContext& context, BackupSettings settings, BackupArchive& archive,
-                                std::vector<ItemDecision> decisions,
-                                std::vector<std::string> damaged_repositories, ReportActivity report);
+                                BackupOrder order, ReportActivity report);
 
 }  // namespace panal

@@ -18,11 +18,9 @@ struct BackupContext {
   const BackupEngine& engine;
   std::string hostname;
 
-  BackupArchive open(const BackupSettings& settings, Cancel cancel) const {
-    BackupArchive archive(engine.restic, settings.target, settings.key, settings.writer, std::move(cancel));
-    archive.set_owner(settings);
-    return archive;
-  }
+  BackupArchive open(const BackupSettings& settings, Cancel cancel) const;
+  // Makes the archive's list show the backups as a swarm with these settings sees them.
+  void annotate(const BackupSettings& settings, BackupArchive& archive) const;
 };
 
 // Returns the state of the current target. Only the requests outlast a change of the target.

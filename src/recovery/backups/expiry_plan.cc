@@ -2,29 +2,52 @@
 
 #include <algorithm>
 
-#include "recovery/backups/settings.h"
+#include "recovery/backups/retention.h"
 #include "recovery/storage/history.h"
 
 namespace panal {
 
-static constexpr Duration kPredecessorGrace = std::chrono::days(35);
+// A clone's backup that has not ended within this time has failed.
+static constexpr Duration kLongestBackup = std::chrono::days(2);
+
+bool prevents_expiry(const BackupState& state) {
+  return !state.check_error.empty() && !state.is_damage_known;
+}
+
+// Returns none while nothing may expire.
+static std::vector<BackupSummary> select_expirable(std::vector<BackupSummary> backups,
+                                                   const BackupState& state) {
+  if (prevents_expiry(state)) return {};
+  // Another writer shares the earlier backups, and may be uploading to the same repositories.
+  if (find_other_writer(backups)) return {};
+  std::erase_if(backups, [](const BackupSummary& backup) { return backup.is_foreign; });
+  return backups;
+}
 
 Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups,
-                                                const BackupSettings& settings) {
+                                                const BackupSettings& settings, const BackupState& state) {
   TRY(const auto rules, parse_keep(settings.keep));
-  // A swarm that still writes has its own rules for the backups that this one has inherited.
-  const BackupSummary* other = find_other_writer(backups);
-  std::vector<BackupSummary> own = backups;
-  std::erase_if(own, [&](const BackupSummary& backup) {
-    return backup.is_foreign || (other && backup.writer != settings.writer);
-  });
-  std::vector<std::string> expired = find_expired_backups(own, rules);
-  // The original may still run, and its last backup has the records that its next one continues.
-  std::map<std::string, const BackupSummary*> last;
-  for (const BackupSummary& backup : own) last[backup.writer] = &backup;
-  for (const auto& [writer, backup] : last)
-    if (own.back().time - backup->time < kPredecessorGrace) std::erase(expired, backup->id);
+  std::vector<std::string> expired = find_expired_backups(select_expirable(backups, state), rules);
+  std::erase_if(expired,
+                [&state](const std::string& id) { return std::ranges::count(state.spare_backups, id) > 0; });
   return expired;
+}
+
+void predict_expiry(const BackupSettings& settings, const BackupState& state, WallTime now,
+                    std::vector<BackupSummary>& backups) {
+  const auto rules = parse_keep(settings.keep);
+  const std::vector<BackupSummary> expirable = select_expirable(backups, state);
+  if (!rules || settings.is_paused || expirable.empty()) return;
+  const NextBackup schedule = parse_backup_schedule(settings);
+  const NextBackup next_backup = [&](WallTime after) { return schedule(std::max(after, now)); };
+  const auto kept = find_kept_backups(expirable, *rules, next_backup);
+  const WallTime next = next_backup(now);
+  for (BackupSummary& backup : backups) {
+    const WallTime until = kept.contains(backup.id) ? kept.at(backup.id) : next;
+    if (!backup.is_foreign && std::ranges::count(state.spare_backups, backup.id) == 0 &&
+        until != WallTime::max())
+      backup.expires = until;
+  }
 }
 
 Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,
@@ -67,11 +90,17 @@ std::set<std::string> ListedCopies::repositories() const {
 std::vector<std::string> select_unneeded_copies(const std::string& repository,
                                                 const std::vector<ResticSnapshot>& snapshots,
                                                 const ListedCopies& deleted, const ListedCopies& remaining,
-                                                const std::string& writer) {
+                                                const std::string& writer, const BackupJobLog& jobs,
+                                                WallTime now) {
+  const auto is_left_over = [&](const ResticSnapshot& snapshot) {
+    if (jobs.hosts.empty()) return snapshot.hostname == writer;
+    return std::ranges::count(jobs.hosts, snapshot.hostname) > 0 ||
+           (snapshot.hostname.starts_with(writer) && now - snapshot.time > kLongestBackup);
+  };
   std::vector<std::string> unneeded;
   for (const ResticSnapshot& snapshot : snapshots)
     if (!remaining.contains(repository, snapshot) &&
-        (snapshot.hostname == writer || deleted.contains(repository, snapshot)))
+        (is_left_over(snapshot) || deleted.contains(repository, snapshot)))
       unneeded.push_back(snapshot.id);
   return unneeded;
 }

@@ -7,11 +7,17 @@
 
 namespace panal {
 
+// After a failed check, older backups may be the only intact ones.
+bool prevents_expiry(const BackupState& state);
 // These two return the IDs of backups.
 Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>& backups,
-                                                const BackupSettings& settings);
+                                                const BackupSettings& settings,
+                                                const BackupState& state = {});
 Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,
                                                     const BackupRemoval& removal);
+// Sets `expires`.
+void predict_expiry(const BackupSettings& settings, const BackupState& state, WallTime now,
+                    std::vector<BackupSummary>& backups);
 
 // The copies that some backups list.
 class ListedCopies {
@@ -24,10 +30,12 @@ class ListedCopies {
   std::map<std::string, std::set<std::string>> snapshots_;  // by repository
 };
 
-// Also returns the writer's snapshots that no backup has ever listed, such as those of an interrupted one.
+// Also returns the writer's snapshots that no backup has ever listed, such as those of an interrupted one,
+// but not those that a clone may be about to list.
 std::vector<std::string> select_unneeded_copies(const std::string& repository,
                                                 const std::vector<ResticSnapshot>& snapshots,
                                                 const ListedCopies& deleted, const ListedCopies& remaining,
-                                                const std::string& writer);
+                                                const std::string& writer, const BackupJobLog& jobs = {},
+                                                WallTime now = {});
 
 }  // namespace panal

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "doctor/causes.h"
+#include "recovery/backups/expiry_plan.h"
 
 namespace panal {
 
@@ -107,17 +108,29 @@ static Problem describe_vanished(const BackupItem& item, WallTime now) {
 static Problem describe_failed_check(const BackupState& state) {
   Problem problem = backup_problem(
       ProblemKind::kBackupCheck,
-      fmt::format("The check of the backups has failed: {}. Nothing expires meanwhile.", state.check_error),
-      "The next backup writes the data of a damaged repository to a new one, but older backups may lack "
-      "that data. Back up and check again. If the repository `index` is damaged, set up another target.",
+      fmt::format("The check of the backups has failed: {}.{}", state.check_error,
+                  prevents_expiry(state) ? " Nothing expires meanwhile." : ""),
+      "If the target was unavailable, or you can put its files back, that is enough. Otherwise, the next "
+      "backup copies the items again, and the other copies in the older backups stay usable. Back up and "
+      "check again. If the repository `index` is damaged, set up another target.",
       {"panal backup now", "panal backup check"});
-  if (!state.damaged_backups.empty())
-    problem.fix = fmt::format(
-        "Put the missing files back at the target. Otherwise, back up, restore what you still need from the "
-        "damaged "
-        "backups, and delete them with `panal backup rm {}`. Then check again.",
-        join(state.damaged_backups, " "));
+  if (const auto copies = std::ranges::find(state.damaged_copies, true, &DamagedCopies::has_vanished);
+      copies != state.damaged_copies.end())
+    problem.fix += fmt::format(
+        " The {} has vanished, and cannot be copied again: restore what an older backup has of it with "
+        "`panal "
+        "backup restore --volume {} --at BACKUP`, or give it up with `panal backup forget {}` first.",
+        copies->item, copies->current_item_id, copies->current_item_id);
   return problem;
+}
+
+static Problem describe_older_damage(const BackupState& state) {
+  return backup_problem(
+      ProblemKind::kBackupCheck,
+      fmt::format("Older copies of the {}{} are missing or damaged.", state.damaged_copies.front().item,
+                  state.damaged_copies.size() > 1 ? " and of other items" : ""),
+      "The other copies in those backups are intact. This ends with the first check after they have expired.",
+      {"panal backup ls"});
 }
 
 static Problem describe_inconsistent(const BackupStatus& status) {
@@ -177,16 +190,20 @@ void check_backup_status(const BackupStatus& status, const Store* store, const s
         describe_age(state.last_complete, now),
         state.last.uncovered.empty() ? "" : ", apart from what `panal backup status` lists as not covered"));
 
-  if (!state.check_error.empty()) problems.push_back(describe_failed_check(state));
+  if (!state.check_error.empty())
+    problems.push_back(describe_failed_check(state));
+  else if (!state.damaged_copies.empty())
+    report.hints.push_back(describe_older_damage(state));
   if (!state.other_writer.empty())
     problems.push_back(backup_problem(
         ProblemKind::kBackupSecondWriter,
-        fmt::format("Another swarm or machine ({}) writes to the same backup target, so a restore could "
-                    "bring back its data.",
+        fmt::format("Another swarm or a clone of this machine ({}) writes to the same backup target, so a "
+                    "restore could bring back its data. Nothing expires meanwhile.",
                     state.other_writer),
-        "Run `panal backup target --rm` on the one that is only a copy. This ends after eight days, or when "
-        "`panal backup rm --force` has deleted its backups.",
-        {"panal backup ls"}));
+        "Run `panal backup target --rm` on the one that is only a copy. If this machine was reset to a "
+        "snapshot instead, the other backups have its later data, and `--at ID` restores it. Then confirm "
+        "that the other writer is gone, or wait eight days. Its backups stay.",
+        {"panal backup ls", "panal backup resume --take-over"}));
   if (!state.expiry_error.empty())
     problems.push_back(backup_problem(
         ProblemKind::kBackupExpiry, fmt::format("Old backups could not be deleted: {}.", state.expiry_error),

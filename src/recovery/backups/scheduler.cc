@@ -9,6 +9,7 @@
 #include "model/volume_backup_times.h"
 #include "recovery/backups/expiry_plan.h"
 #include "recovery/backups/maintenance.h"
+#include "recovery/backups/writer.h"
 #include "recovery/storage/history.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -39,7 +40,7 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
   while (!stop.is_cancelled()) {
     // A new leader may not have applied its predecessor's last writes yet.
     const Job job = find_due_job() != Job::kNone && co_await objects.catch_up() ? find_due_job() : Job::kNone;
-    const auto settings = objects.get<BackupSettings>();
+    auto settings = objects.get<BackupSettings>();
     if (job == Job::kNone) {
       if (settings && objects.is_leader() &&
           !read_backup_state(objects.table(), settings->target.url).activity.empty())
@@ -57,7 +58,9 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
                                                   : phase_);
     Scope scope;
     scope.spawn(supervise(*settings, cancel, stop));
-    co_await (job == Job::kBackup  ? back_up(*settings, archive)
+    // After a failure, the other two jobs meet and report its cause themselves.
+    auto backups = co_await begin_backup_job(context_, *settings, archive);
+    co_await (job == Job::kBackup  ? back_up(*settings, archive, std::move(backups))
               : job == Job::kCheck ? check(*settings, archive)
                                    : remove(*settings, archive));
     cancel->cancel();
@@ -120,7 +123,8 @@ static void summarize_backup(const BackupManifest& manifest, BackupAttempt& atte
   for (const BackupItem& item : manifest.items) {
     attempt.size_bytes += item.copy.size_bytes;
     attempt.added_bytes += item.copy.added_bytes;
-    if (item.copy.warning.empty() || item.has_vanished()) continue;
+    // A first pass is reported as a gap.
+    if (item.copy.warning.empty() || item.has_vanished() || item.copy.is_first_pass) continue;
     attempt.warnings.push_back(fmt::format("{} on {}: {}", item.description(), item.node, item.copy.warning));
     if (!item.is_labeled_live) attempt.inconsistent.push_back(attempt.warnings.back());
   }
@@ -162,7 +166,8 @@ static void log_backup(const BackupAttempt& attempt) {
     log::info("wrote a backup", {{"backup", attempt.id}, {"items", attempt.item_count}});
 }
 
-Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive) {
+Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& archive,
+                                    Result<std::vector<BackupSummary>> backups) {
   const Store* store = context_.objects.store();
   const std::string ca_certificate = store ? store->cluster.ca_certificate : "";
   const BackupState before = read_backup_state(context_.objects.table(), settings.target.url);
@@ -170,9 +175,18 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   if (before.last.is_target_full) co_await expire(archive, {});
   const std::vector<ItemDecision> decisions = read_decisions(context_.objects);
   BackupAttempt attempt{.started = context_.loop.wall_now()};
-  const BackupOutcome outcome =
-      co_await take_backup(context_, settings, archive, decisions, before.damaged_repositories,
-                           [this](std::string activity) { context_.progress.report(std::move(activity)); });
+  BackupOutcome outcome;
+  if (backups) {
+    BackupOrder order{.is_manual = before.served_backup < settings.requested_backup,
+                      .backups = std::move(*backups),
+                      .decisions = decisions,
+                      .damaged_repositories = before.damaged_repositories};
+    outcome =
+        co_await take_backup(context_, settings, archive, std::move(order),
+                             [this](std::string activity) { context_.progress.report(std::move(activity)); });
+  } else {
+    outcome.manifest = fail(backups.error());
+  }
   const Result<BackupManifest>& manifest = outcome.manifest;
   attempt.is_target_full = !outcome.full_repositories.empty();
   if (archive.cancel()->is_cancelled() || !context_.objects.is_leader()) co_return;
@@ -195,7 +209,6 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
     state.failures = attempt.is_complete() ? 0 : state.failures + 1;
     state.served_backup = settings.requested_backup;
     if (manifest) state.vanished = summarize_vanished(*manifest);
-    if (manifest) state.other_writer = manifest->other_writer;
     if (manifest) state.last_written = attempt.started;
     if (attempt.is_complete()) state.last_complete = attempt.started;
     // The monthly checks count from the first backup.
@@ -216,21 +229,28 @@ Task<void> BackupScheduler::expire(BackupArchive& archive, const BackupOutcome& 
   if (!settings) co_return;
   std::set<std::string> unpruned = outcome.full_repositories;
   unpruned.insert(before.unpruned_repositories.begin(), before.unpruned_repositories.end());
+  std::string other_writer;
   const auto delete_expired = [&]() -> Task<Result<>> {
     CO_TRY(const auto rules, parse_keep(settings->keep));
-    // After a failed check, older backups may be the only intact ones.
-    if (rules.empty() || !before.check_error.empty()) co_return Result<>{};
+    if (rules.empty() || prevents_expiry(before)) co_return Result<>{};
     CO_TRY(const auto backups, co_await archive.list());
+    // A clone has the same schedule, so its backup may have ended during this one.
+    if (const BackupSummary* other = find_other_writer(backups)) other_writer = other->writer;
     const BackupSummary* newest = find_newest_own(backups);
     if (outcome.manifest && !outcome.manifest->id.empty() && (!newest || newest->id != outcome.manifest->id))
       co_return fail(Code::kConflict, "the target does not list the new backup as the newest");
-    CO_TRY(auto ids, select_expired(backups, *settings));
-    co_return co_await delete_backups(archive, backups, std::move(ids), outcome.busy_repositories, unpruned);
+    CO_TRY(auto ids, select_expired(backups, *settings, before));
+    co_return co_await delete_backups(archive, backups, std::move(ids), outcome.busy_repositories,
+                                      context_.loop.wall_now(), unpruned);
   };
   const auto expired = co_await delete_expired();
   co_await edit_state(archive.target().url, [&](BackupState& state) {
     state.unpruned_repositories.assign(unpruned.begin(), unpruned.end());
-    if (!archive.cancel()->is_cancelled()) state.expiry_error = expired ? "" : expired.error().message;
+    if (!other_writer.empty()) state.other_writer = other_writer;
+    if (archive.cancel()->is_cancelled()) return;
+    state.expiry_error = expired ? "" : expired.error().message;
+    // Each upload and each prune has removed the locks in its way.
+    if (expired && state.last.is_complete() && state.check_error.empty()) state.jobs.may_have_locks = false;
   });
 }
 
@@ -240,6 +260,7 @@ static void forget_deleted_backups(const std::vector<BackupSummary>& remaining, 
     return std::ranges::count(remaining, id, &BackupSummary::id) == 0;
   };
   std::erase_if(state.damaged_backups, is_deleted);
+  if (state.damaged_backups.empty()) state.damaged_copies.clear();
   if (!state.last.id.empty() && is_deleted(state.last.id)) state.last = {};
   state.last_complete = {};
   for (const BackupSummary& backup : remaining)
@@ -253,7 +274,8 @@ Task<void> BackupScheduler::remove(BackupSettings settings, BackupArchive& archi
   const auto delete_named = [&]() -> Task<Result<>> {
     CO_TRY(const auto backups, co_await archive.list());
     CO_TRY(auto ids, select_for_removal(backups, settings.removal));
-    co_return co_await delete_backups(archive, backups, std::move(ids), /*busy=*/{}, unpruned);
+    co_return co_await delete_backups(archive, backups, std::move(ids), /*busy=*/{}, context_.loop.wall_now(),
+                                      unpruned);
   };
   const auto removed = co_await delete_named();
   const auto remaining = co_await archive.list();
@@ -279,16 +301,23 @@ Task<void> BackupScheduler::check(BackupSettings settings, BackupArchive& archiv
   // A sample could miss the damage that an earlier check has found.
   const bool is_sound = before.check_error.empty();
   const int percent = !is_sound ? 100 : is_requested ? settings.check_percent : kDefaultCheckPercent;
-  const auto checked = co_await check_backups(
-      archive, percent, [this](std::string activity) { context_.progress.report(std::move(activity)); });
+  const auto checked = co_await check_backups(archive, before, percent, [this](std::string activity) {
+    context_.progress.report(std::move(activity));
+  });
   if (archive.cancel()->is_cancelled()) co_return;
-  if (!checked.error.empty()) log::error("the check of the backups has failed", {{"error", checked.error}});
+  const std::string& error = checked ? checked->error : checked.error().message;
+  if (!error.empty()) log::error("the check of the backups has failed", {{"error", error}});
   co_await edit_state(settings.target.url, [&](BackupState& state) {
     state.last_check = context_.loop.wall_now();
-    state.check_error = checked.error;
-    state.damaged_repositories = checked.damaged_repositories;
-    state.damaged_backups = checked.damaged_backups;
+    state.check_error = error;
     state.served_check = settings.requested_check;
+    state.is_damage_known = checked && checked->is_conclusive && percent == 100;
+    if (!checked) return;
+    state.damaged_copies = checked->damaged_copies;
+    state.damaged_repositories = checked->damaged_repositories;
+    state.damaged_backups = checked->damaged_backups;
+    state.spare_backups = checked->spare_backups;
+    if (error.empty()) state.jobs.may_have_locks = false;
   });
 }
 

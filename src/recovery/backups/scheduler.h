@@ -1,5 +1,5 @@
 // On the leader, takes the backups and runs the checks and deletions that are due or requested, one at a
-// time. It is the only writer of BackupState. A new leader repeats whatever was interrupted.
+// time. It records them in BackupState. A new leader repeats whatever was interrupted.
 #pragma once
 #include "recovery/backups/backup_run.h"
 
@@ -14,7 +14,8 @@ class BackupScheduler {
   enum class Job { kNone, kBackup, kCheck, kRemoval };
   Job find_due_job() const;
   Task<void> supervise(BackupSettings settings, Cancel cancel, CancelToken& stop);
-  Task<void> back_up(BackupSettings settings, BackupArchive& archive);
+  Task<void> back_up(BackupSettings settings, BackupArchive& archive,
+                     Result<std::vector<BackupSummary>> backups);
   Task<void> expire(BackupArchive& archive, const BackupOutcome& outcome);
   Task<void> remove(BackupSettings settings, BackupArchive& archive);
   Task<void> check(BackupSettings settings, BackupArchive& archive);

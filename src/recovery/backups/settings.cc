@@ -1,9 +1,7 @@
 #include "recovery/backups/settings.h"
 
 #include <algorithm>
-#include <ranges>
 
-#include "agent/volumes/retention.h"
 #include "base/backoff.h"
 #include "swarm/spec/cron.h"
 #include "swarm/volumes/options.h"
@@ -41,51 +39,6 @@ Result<std::vector<RetentionRule>> parse_keep(std::string_view text) {
   return rules;
 }
 
-// Each of the latest periods that have a backup keeps its first complete one, or else its last. A backup
-// therefore never displaces an earlier one of its own period, and weeks offline expire nothing.
-static void keep_by_period(const std::vector<BackupSummary>& backups, const RetentionRule& rule,
-                           std::set<std::string>& kept) {
-  std::map<WallTime, const BackupSummary*> chosen;
-  for (const BackupSummary& backup : backups)
-    if (const BackupSummary*& best = chosen[period_start(backup.time, rule.period)];
-        !best || !best->is_complete)
-      best = &backup;
-  // The latest periods are those that were written last, whatever a wrong clock has called them.
-  std::set<const BackupSummary*, std::greater<>> newest_first;
-  for (const auto& [start, backup] : chosen) newest_first.insert(backup);
-  for (const BackupSummary* backup : newest_first | std::views::take(rule.count)) kept.insert(backup->id);
-}
-
-static void keep_by_rule(const std::vector<BackupSummary>& backups, const RetentionRule& rule,
-                         std::set<std::string>& kept) {
-  if (rule.period != Duration{}) return keep_by_period(backups, rule, kept);
-  for (const BackupSummary& backup : backups | std::views::reverse | std::views::take(rule.count))
-    kept.insert(backup.id);
-}
-
-std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
-                                              const std::vector<RetentionRule>& rules) {
-  if (backups.empty() || rules.empty()) return {};
-  std::set<std::string> kept = {backups.back().id};
-  std::vector<BackupSummary> complete = backups;
-  std::erase_if(complete, [](const BackupSummary& backup) { return !backup.is_complete; });
-  if (!complete.empty()) kept.insert(complete.back().id);
-
-  // Every backup stays for the shortest period, up to a day, so that one taken by hand outlasts the next.
-  Duration grace = std::chrono::days(1);
-  for (const RetentionRule& rule : rules) {
-    grace = std::min(grace, rule.period);
-    keep_by_rule(complete, rule, kept);
-    // While a node is away, partial backups are the only history of the others.
-    keep_by_rule(backups, rule, kept);
-  }
-  std::vector<std::string> expired;
-  for (const BackupSummary& backup : backups)
-    if (!kept.contains(backup.id) && has_elapsed(backups.back().time, backup.time, grace))
-      expired.push_back(backup.id);
-  return expired;
-}
-
 // ---- The schedule
 
 std::string effective_schedule(const BackupSettings& settings) {
@@ -100,10 +53,20 @@ Result<> check_schedule(const BackupSettings& settings) {
   return {};
 }
 
-// Another attempt is pointless while it could only miss the same nodes again.
+NextBackup parse_backup_schedule(const BackupSettings& settings) {
+  // A leader that lacks the time zone uses UTC.
+  auto cron = Cron::parse(effective_schedule(settings), settings.time_zone);
+  if (!cron) cron = Cron::parse(effective_schedule(settings), /*zone=*/"");
+  return [cron](WallTime after) {
+    return (cron ? cron->next(after) : std::nullopt).value_or(after + std::chrono::days(1));
+  };
+}
+
+// Another attempt is pointless while it could only miss the same nodes again, or get the same flaws.
 static bool is_retry_useful(const BackupAttempt& last, const Store* store) {
   return !last.error.empty() || std::ranges::any_of(last.gaps, [store](const BackupGap& gap) {
     const Node* node = store ? store->node(gap.node_id) : nullptr;
+    if (gap.has_flawed_copy) return false;
     return !gap.is_node_down || !node || node->state == NodeState::kReady;
   });
 }
@@ -113,11 +76,7 @@ WallTime next_backup_time(const BackupSettings& settings, const BackupState& sta
   const BackupAttempt& last = state.last;
   // A time in the future comes from a wrong clock, and must not delay the backups.
   if (last.finished == WallTime{} || last.finished > now + 1h) return now;
-  // A leader that lacks the time zone uses UTC.
-  auto cron = Cron::parse(effective_schedule(settings), settings.time_zone);
-  if (!cron) cron = Cron::parse(effective_schedule(settings), /*zone=*/"");
-  const WallTime scheduled =
-      (cron ? cron->next(last.started) : std::nullopt).value_or(last.started + std::chrono::days(1));
+  const WallTime scheduled = parse_backup_schedule(settings)(last.started);
 
   if (is_retry_useful(last, store)) {
     const bool has_waited_for_nodes =
@@ -130,6 +89,10 @@ WallTime next_backup_time(const BackupSettings& settings, const BackupState& sta
   if (store && store->cluster.has_outdated_backup)
     return std::min(scheduled, last.finished + kFirstBackupRetry);
   return scheduled;
+}
+
+bool is_recent_first_pass(const BackupCopy& copy, const BackupSettings& settings, WallTime now) {
+  return copy.is_first_pass && copy.time <= now && now < parse_backup_schedule(settings)(copy.time);
 }
 
 bool is_check_due(const BackupState& state, WallTime now) {

@@ -13,6 +13,7 @@ namespace panal {
 static constexpr int kMaxPausesPerBackup = 3;
 // A write sets the ctime before it changes the data.
 static constexpr Duration kLongestFileWrite = 2s;
+static constexpr ErrorReason kPauseTimedOut{"the pause has reached its limit"};
 
 static std::string local_copies_dir(const BackupEngine& engine) {
   return engine.data_root + "/backup-copies";
@@ -58,8 +59,8 @@ Task<bool> ConsistentUpload::find_changes(size_t member_count) {
     Member& member = members_[index];
     if (member.is_outdated) continue;
     const TreeSurvey survey = co_await engine_.restic.host.survey(member.live.dir, member.live.copy->time);
-    member.is_outdated =
-        survey.has_changed || (!survey.has_exact_times && member.live.mode >= BackupMode::kPause);
+    member.is_outdated = is_outdated_copy(*member.live.copy, survey) ||
+                         (!survey.has_exact_times && member.live.mode >= BackupMode::kPause);
     has_found = has_found || member.is_outdated;
   }
   co_return has_found;
@@ -185,7 +186,8 @@ Error ConsistentUpload::timeout_error(Duration limit) const {
           item(member).description(), member.why_no_local_copy);
   return {Code::kTimeout,
           fmt::format("its containers were resumed after {}, before {} allow more time with the label {}",
-                      format_go_duration(limit), cause, kBackupMaxPauseLabel)};
+                      format_go_duration(limit), cause, kBackupMaxPauseLabel),
+          &kPauseTimedOut};
 }
 
 // Suspends the containers once. Returns false if another attempt is needed.
@@ -259,9 +261,19 @@ Task<Result<>> ConsistentUpload::upload() {
 }
 
 Task<void> ConsistentUpload::run() {
-  // After a failure, all of them keep their previous copies, which are from one instant.
-  if (const auto uploaded = co_await upload(); !uploaded)
+  const auto uploaded = co_await upload();
+  if (!uploaded && uploaded.error().is(kPauseTimedOut) && !cancel_->is_cancelled()) {
+    // Every later pause may end in the same way, so the live passes may be all that these items can get.
+    for (const Member& member : members_) {
+      BackupCopy& copy = *member.live.copy;
+      copy.flaw = uploaded.error().message + (copy.flaw.empty() ? "" : "; " + copy.flaw);
+      copy.is_first_pass = true;
+      if (member.is_outdated) copy.warning = kChangedFilesWarning;
+    }
+  } else if (!uploaded) {
+    // All of them keep their previous copies, which are from one instant.
     for (const Member& member : members_) member.live.copy = fail(uploaded.error());
+  }
   co_await remove_local_copies(engine_);
 }
 

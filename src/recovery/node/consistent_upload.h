@@ -19,8 +19,8 @@ class ConsistentUpload {
   // Takes a snapshot of the containers' cluster volumes, and uploads it if `accept` then returns true.
   using SnapshotUpload = std::function<Task<void>(std::function<Task<bool>()> accept)>;
 
-  // `group` is in the order of its first passes, none of which is an error. One with a warning is never kept.
-  // `upload_snapshot` may be null.
+  // `group` is in the order of its first passes, none of which is an error. One with a warning is kept only
+  // if the pause reaches its limit. `upload_snapshot` may be null.
   ConsistentUpload(const BackupEngine& engine, const NodeRequest& request, std::vector<LiveDirectory>& group,
                    SnapshotUpload upload_snapshot, Cancel cancel);
   // Updates the copies in the group.

@@ -26,6 +26,10 @@ bool is_worth_copying(const TreeSurvey& survey) {
   return cost_bytes <= kSmallTreeBytes || cost_bytes / kMaxCostPerChangedByte <= survey.changed_bytes;
 }
 
+bool is_outdated_copy(const BackupCopy& copy, const TreeSurvey& survey) {
+  return copy.flaw.empty() ? survey.has_changed : survey.has_changed_entry;
+}
+
 bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy) {
   const ResticSnapshot* snapshot = find_snapshot_of(snapshots, copy);
   return snapshot && std::ranges::count(snapshot->tags, kLiveSnapshotTag) > 0;
@@ -35,15 +39,8 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy p
   CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
   const bool has_parent = can_be_live_parent(snapshots, previous);
   const bool is_lost = is_lost_copy(snapshots, previous);
-  const WallTime started = host_.loop.wall_now();
-  auto copy = co_await add_live_pass(dir, has_parent ? previous : BackupCopy{});
+  auto copy = co_await add_live_pass(std::move(dir), has_parent ? previous : BackupCopy{});
   if (copy) copy->has_lost_predecessor = is_lost;
-  if (copy || copy.error().is(kTargetFull) || copy.error().code == Code::kCancelled) co_return copy;
-  if ((co_await host_.host.survey(dir, started)).has_changed)
-    disturbed_pass_ = BackupCopy{.snapshot = has_parent ? previous.snapshot : "",
-                                 .time = has_parent ? previous.time : started,
-                                 .warning = kChangedFilesWarning,
-                                 .has_lost_predecessor = is_lost};
   co_return copy;
 }
 
@@ -53,7 +50,8 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
   if (!pass.shows_all_changes) previous = {};
   CO_TRY(BackupCopy copy, co_await repository_.add_live_directory(dir, previous.snapshot));
   copy.time = pass.started;
-  if ((co_await host_.host.survey(dir, pass.started)).has_changed) copy.warning = kChangedFilesWarning;
+  if (is_outdated_copy(copy, co_await host_.host.survey(dir, pass.started)))
+    copy.warning = kChangedFilesWarning;
   co_return copy;
 }
 

@@ -12,6 +12,8 @@ inline constexpr const char* kChangedFilesWarning =
 bool is_lost_copy(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy);
 // A local copy makes each backup write and read the whole tree, so that must be small or largely changed.
 bool is_worth_copying(const TreeSurvey& survey);
+// Takes a survey since the copy's time. What the copy is known to lack does not count.
+bool is_outdated_copy(const BackupCopy& copy, const TreeSurvey& survey);
 // Whether the repository has the copy, and later copies of a live directory may take files from it.
 bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const BackupCopy& copy);
 
@@ -22,10 +24,6 @@ class DirectoryUpload {
 
   // The copy has a warning if files have changed meanwhile.
   Task<Result<BackupCopy>> add_live(std::string dir, BackupCopy previous);
-  // Set if add_live() has reached the target, and then failed while files were changing. restic 0.14 does not
-  // always distinguish a vanished file from an unreadable one. This is no copy, but can be the next
-  // `previous`.
-  const std::optional<BackupCopy>& disturbed_pass() const { return disturbed_pass_; }
   // `previous` is empty, or a result of add_live() that the repository is known to have.
   Task<Result<BackupCopy>> add_live_pass(std::string dir, BackupCopy previous);
   // Call add_live() first. restic reads all files.
@@ -40,7 +38,6 @@ class DirectoryUpload {
 
   const ResticHost& host_;
   Repository repository_;
-  std::optional<BackupCopy> disturbed_pass_;
 };
 
 }  // namespace panal

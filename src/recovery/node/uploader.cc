@@ -51,9 +51,10 @@ Task<void> Uploader::check_links(size_t index, std::string dir) {
 
 Task<void> Uploader::finish(size_t index, Result<BackupCopy> copy) {
   handled_.insert(index);
+  // A leader that does not know flaws sees the error, and keeps the previous copy.
   NodeReply reply{.index = index,
                   .copy = copy.value_or(BackupCopy{}),
-                  .error = copy ? "" : copy.error().message,
+                  .error = copy ? copy->flaw : copy.error().message,
                   .warning = omissions_[index],
                   .is_target_full = !copy && copy.error().is(kTargetFull)};
   if (!co_await send_reply_(std::move(reply))) cancel_->cancel();
@@ -175,8 +176,6 @@ Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, Li
   auto copy = co_await upload.add_live(live.dir, next.copy);
   co_await check_links(live.index, live.dir);
   live.mode = MountUsers(engine_.containers, request_.service_labels).mode_of(next);
-  // The reading during the pause replaces such a pass, or finds the real error.
-  if (upload.disturbed_pass() && needs_consistency(live.mode)) co_return *upload.disturbed_pass();
   co_return copy;
 }
 

@@ -9,7 +9,7 @@
 
 namespace panal {
 
-static constexpr size_t kBackupIdLength = 8, kMaxManifestBytes = 64 << 20, kMaxSwarmStateBytes = 1 << 30;
+static constexpr size_t kMaxManifestBytes = 64 << 20, kMaxSwarmStateBytes = 1 << 30;
 static constexpr const char* kManifestFile = "manifest.json";
 static constexpr const char* kSwarmFile = "swarm.backup";
 // With this line, `panal swarm restore` accepts the file.
@@ -19,7 +19,8 @@ static std::string index_path(const char* file) { return fmt::format("{}/backup/
 
 RepositoryAccess BackupArchive::access(const std::string& repository) const {
   return {target_, repository,
-          repository == kIndexRepository ? key_ : host_.sha256_hex(repository + ":" + key_), writer_};
+          repository == kIndexRepository ? key_ : host_.sha256_hex(repository + ":" + key_), host_name(),
+          jobs_.hosts};
 }
 
 std::string BackupArchive::repository_name(const BackupItem& item) const {
@@ -59,10 +60,20 @@ Task<Result<>> BackupArchive::create_if_missing() {
   co_return Result<>{};
 }
 
-static int64_t number_in_tags(const std::vector<std::string>& tags, std::string_view prefix) {
+static std::set<std::string> values_in_tags(const std::vector<std::string>& tags, std::string_view prefix) {
+  std::set<std::string> values;
   for (const std::string& tag : tags)
-    if (tag.starts_with(prefix)) return parse_int(tag.substr(prefix.size())).value_or(0);
-  return 0;
+    if (tag.starts_with(prefix)) values.insert(tag.substr(prefix.size()));
+  return values;
+}
+
+static std::string value_in_tags(const std::vector<std::string>& tags, std::string_view prefix) {
+  const std::set<std::string> values = values_in_tags(tags, prefix);
+  return values.empty() ? "" : *values.begin();
+}
+
+static int64_t number_in_tags(const std::vector<std::string>& tags, std::string_view prefix) {
+  return parse_int(value_in_tags(tags, prefix)).value_or(0);
 }
 
 Task<Result<std::vector<BackupSummary>>> BackupArchive::list() {
@@ -79,17 +90,21 @@ Task<Result<std::vector<BackupSummary>>> BackupArchive::list() {
     // Releases before 0.15.0 order the backups by this time, and advance it past that of a wrong clock.
     const int64_t sequence = number_in_tags(snapshot.tags, "sequence=");
     const WallTime time{Duration(started)};
-    backups.push_back({.id = snapshot.id.substr(0, kBackupIdLength),
+    backups.push_back({.id = snapshot.id.substr(0, kShortSnapshotIdLength),
                        .time = sequence == 0 ? std::min(time, snapshot.time) : time,
                        .is_complete = std::ranges::count(snapshot.tags, "complete") > 0,
                        .item_count = number_in_tags(snapshot.tags, "items="),
                        .size_bytes = number_in_tags(snapshot.tags, "bytes="),
                        .writer = snapshot.hostname,
                        .sequence = sequence == 0 ? started : sequence,
-                       .has_rival = std::ranges::count(snapshot.tags, "second-writer") > 0});
-    backups.back().is_foreign = owner_ && !owner_->owns(backups.back());
+                       .has_rival = std::ranges::count(snapshot.tags, "second-writer") > 0,
+                       .job = value_in_tags(snapshot.tags, "job="),
+                       .is_manual = std::ranges::count(snapshot.tags, "manual") > 0,
+                       .final_backup = value_in_tags(snapshot.tags, "final="),
+                       .whole_backups = values_in_tags(snapshot.tags, "whole=")});
   }
   std::ranges::stable_sort(backups, {}, &BackupSummary::sequence);
+  if (annotate_) annotate_(backups);
   co_return backups;
 }
 
@@ -134,15 +149,19 @@ Task<Result<std::string>> BackupArchive::add(BackupManifest manifest, std::strin
                                    fmt::format("bytes={}", size_bytes),
                                    fmt::format("sequence={}", manifest.sequence)};
   if (!manifest.other_writer.empty()) tags.emplace_back("second-writer");
+  if (!jobs_.ids.empty()) tags.push_back("job=" + jobs_.ids.back());
+  if (manifest.is_manual) tags.emplace_back("manual");
+  if (!manifest.final_backup.empty()) tags.push_back("final=" + manifest.final_backup);
+  for (const std::string& id : find_whole_backups(manifest)) tags.push_back("whole=" + id);
   std::map<std::string, std::string> files = {{kManifestFile, encode_json(manifest)}};
   if (files[kManifestFile].size() > kMaxManifestBytes)
     co_return fail(Code::kTooLarge,
                    "the records of the items and containers exceed 64 MiB: remove unused containers");
   if (manifest.has_swarm) files[kSwarmFile] = std::move(swarm.insert(0, kSwarmFileHeader));
   Repository index = repository(kIndexRepository);
-  const auto added = co_await index.add_files(std::move(files), tags);
+  const auto added = co_await index.add_files(std::move(files), tags, writer_);
   if (!added) co_return fail(explain(added.error()));
-  co_return added->snapshot.substr(0, kBackupIdLength);
+  co_return added->snapshot.substr(0, kShortSnapshotIdLength);
 }
 
 }  // namespace panal

@@ -22,14 +22,23 @@ class BackupArchive {
   const BackupTarget& target() const { return target_; }
   const std::string& key() const { return key_; }
   const std::string& writer() const { return writer_; }
+  const BackupJobLog& jobs() const { return jobs_; }
+  // Returns the host name of new locks and copies.
+  const std::string& host_name() const { return jobs_.hosts.empty() ? writer_ : jobs_.hosts.back(); }
   const Cancel& cancel() const { return cancel_; }
   RepositoryAccess access(const std::string& repository) const;
   Repository repository(const std::string& name) const { return {host_, access(name), cancel_}; }
   // For an item that has no repository yet.
   std::string repository_name(const BackupItem& item) const;
 
-  // Makes list() mark the backups of other swarms.
-  void set_owner(BackupSettings settings) { owner_ = std::move(settings); }
+  // It adds to the result of list() what only the swarm knows, such as which backups are foreign.
+  using Annotator = std::function<void(std::vector<BackupSummary>&)>;
+  void set_annotator(Annotator annotate) { annotate_ = std::move(annotate); }
+  // Further writes belong to the last job of the log.
+  void set_job(std::string writer, BackupJobLog jobs) {
+    writer_ = std::move(writer);
+    jobs_ = std::move(jobs);
+  }
 
   // Call one of these two first. They make the target remember the key of an SFTP server.
   Task<Result<>> create_if_missing();
@@ -48,9 +57,11 @@ class BackupArchive {
 
   const ResticHost& host_;
   BackupTarget target_;
-  const std::string key_, writer_;
+  const std::string key_;
+  std::string writer_;
   const Cancel cancel_;
-  std::optional<BackupSettings> owner_;
+  BackupJobLog jobs_;
+  Annotator annotate_;
 };
 
 }  // namespace panal

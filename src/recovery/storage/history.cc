@@ -52,10 +52,17 @@ Result<> check_one_writer(const std::vector<BackupSummary>& backups) {
 const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups) {
   const BackupSummary* own = find_newest_own(backups);
   for (const BackupSummary& backup : backups | std::views::reverse)
-    if (backup.is_foreign)
+    if (backup.is_foreign && !backup.is_dismissed)
       return !own || own < &backup || !has_elapsed(own->time, backup.time, kWriterSilence) ? &backup
                                                                                            : nullptr;
   return nullptr;
+}
+
+std::set<std::string> find_whole_backups(const BackupManifest& manifest) {
+  std::set<std::string> ids;
+  for (const BackupItem& item : manifest.items)
+    if (!item.copy.whole_backup.empty()) ids.insert(item.copy.whole_backup);
+  return ids;
 }
 
 std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,

@@ -16,6 +16,8 @@ Result<BackupSummary> select_backup(const std::vector<BackupSummary>& backups,
 Result<> check_one_writer(const std::vector<BackupSummary>& backups);
 // Returns the newest foreign backup if its swarm seems to be still writing, or null.
 const BackupSummary* find_other_writer(const std::vector<BackupSummary>& backups);
+// Returns BackupSummary::whole_backups.
+std::set<std::string> find_whole_backups(const BackupManifest& manifest);
 // Returns BackupSettings::inherited for a swarm that continues the backups of one with these settings.
 std::map<std::string, int64_t> inherit_backups(const std::vector<BackupSummary>& backups,
                                                const BackupSettings& predecessor);

@@ -11,6 +11,8 @@
 namespace panal {
 
 static constexpr Duration kTargetResponseTimeout = 30s;
+// `ufw limit` refuses the sixth connection within 30 seconds, and also counts those that it refuses.
+static constexpr Duration kSshRateLimitWait = 31s;
 static constexpr size_t kMaxSnapshotListBytes = 16 << 20, kKeptOutputBytes = 8 << 10;
 static constexpr const char* kLearnedHostsFile = "/known_hosts";
 static constexpr const char* kManifestDirSuffix = ".manifests";
@@ -65,7 +67,7 @@ Result<ResticJob> Repository::complete(ResticJob job) const {
   job.files["known_hosts"] = target.known_hosts;
   job.ssh_config = fmt::format(
       "IdentityFile {}/ssh_key\nUserKnownHostsFile {}{}\nStrictHostKeyChecking {}\nUpdateHostKeys no\n"
-      "BatchMode yes\nConnectTimeout 20\nServerAliveInterval 30\n",
+      "BatchMode yes\nConnectTimeout 20\nServerAliveInterval 30\nLogLevel ERROR\n",
       kResticFilesDir, learns_host ? kResticCacheDir : kResticFilesDir, kLearnedHostsFile,
       learns_host ? "accept-new" : "yes");
   return job;
@@ -75,44 +77,79 @@ std::string Repository::learned_host_key() const {
   return host_.files.read_file(cache_dir() + kLearnedHostsFile, kMaxCredentialsBytes).value_or("");
 }
 
+// Each run of restic is a new connection, which has done nothing if it is refused.
+template <class T>
+static Task<Result<T>> outlast_rate_limit(Loop& loop, const RepositoryAccess& access, CancelToken& cancel,
+                                          std::function<Task<Result<T>>()> connect) {
+  // A server that has never responded probably has another address. The others are read after the index, so
+  // their server is up, and the nodes behind one router share its limit.
+  const int retry_count = access.target.known_hosts.empty() ? 0 : access.name == kIndexRepository ? 2 : 4;
+  for (int count = 0;; ++count) {
+    Result<T> result = co_await connect();
+    if (result || !result.error().is(kSshRefused)) co_return result;
+    if (count == retry_count)
+      co_return fail(Code::kUnavailable,
+                     result.error().message +
+                         " (if the server limits the rate of connections, as with \"ufw limit\", exempt "
+                         "these machines)");
+    if (!co_await sleep_unless_cancelled(loop, kSshRateLimitWait, cancel))
+      co_return fail(Code::kCancelled, "the operation was interrupted");
+  }
+}
+
 Task<Result<>> Repository::run(ResticJob job, Sink output, Producer input) {
+  co_return co_await outlast_rate_limit<void>(host_.loop, access_, *cancel_,
+                                              [&] { return run_once(job, output, input); });
+}
+
+Task<Result<>> Repository::run_once(ResticJob job, Sink output, Producer input) {
   CO_TRY(job, complete(std::move(job)));
   const Consumer restic = [&](Source source) { return host_.host.run_restic(job, source, output, cancel_); };
   const auto result = co_await (input ? run_pipe(host_.loop, input, restic) : restic(nullptr));
   if (result) co_return result;
   if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
+  restic_errors_ = result.error().message;
   co_return fail(explain_restic_error(result.error()));
 }
 
 // For a command that locks the repository. The leader runs one such command at a time, so a conflicting lock
-// of the same writer is left from a killed one. restic itself decides whether anyone else's lock is stale.
+// of one of its jobs is left from a killed one. restic itself decides whether anyone else's lock is stale.
 Task<Result<>> Repository::run_locked(ResticJob job, Sink output, Producer input) {
   const auto result = co_await run(job, output, input);
   if (result || !result.error().is(kRepositoryLocked)) co_return result;
   ResticJob unlock{.args = {"unlock"}};
-  if (result.error().message.contains(" on " + access_.writer + " "))
+  const auto holds_lock = [&result](const std::string& host) {
+    return result.error().message.contains(" on " + host + " ");
+  };
+  if (holds_lock(access_.writer) || std::ranges::any_of(access_.former_hosts, holds_lock))
     unlock.args.emplace_back("--remove-all");
   CO_TRYV(co_await run(std::move(unlock), discard_output));
   co_return co_await run(std::move(job), std::move(output), std::move(input));
 }
 
 // restic retries an unreachable target for up to 15 minutes.
-Task<Result<std::string>> Repository::run_briefly(ResticJob job) {
-  CO_TRY(job, complete(std::move(job)));
+static Task<Result<std::string>> run_with_timeout(const ResticHost& host, ResticJob job,
+                                                  CancelToken& cancel) {
   const auto stop = std::make_shared<CancelToken>();
-  cancel_->on_cancel(stop.get(), [stop] { stop->cancel(); });
-  const TimerId timer = host_.loop.call_after(kTargetResponseTimeout, [stop] { stop->cancel(); });
+  cancel.on_cancel(stop.get(), [stop] { stop->cancel(); });
+  const TimerId timer = host.loop.call_after(kTargetResponseTimeout, [stop] { stop->cancel(); });
   std::string output;
-  const auto result = co_await host_.host.run_restic(std::move(job), /*input=*/nullptr,
-                                                     collect_into(output, kMaxSnapshotListBytes), stop);
-  host_.loop.cancel(timer);
-  cancel_->remove_callback(stop.get());
+  const auto result = co_await host.host.run_restic(std::move(job), /*input=*/nullptr,
+                                                    collect_into(output, kMaxSnapshotListBytes), stop);
+  host.loop.cancel(timer);
+  cancel.remove_callback(stop.get());
   if (result) co_return output;
-  if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
+  if (cancel.is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
   if (result.error().is(kUnresponsiveShare)) co_return fail(result.error());
   const bool has_message = !result.error().message.starts_with("panal-unpack exited");
   if (stop->is_cancelled() && !has_message) co_return fail(Code::kTimeout, "the target does not respond");
   co_return fail(explain_restic_error(result.error()));
+}
+
+Task<Result<std::string>> Repository::run_briefly(ResticJob job) {
+  CO_TRY(job, complete(std::move(job)));
+  co_return co_await outlast_rate_limit<std::string>(host_.loop, access_, *cancel_,
+                                                     [&] { return run_with_timeout(host_, job, *cancel_); });
 }
 
 // ---- Commands
@@ -148,12 +185,34 @@ Task<Result<>> Repository::find(std::set<std::string> snapshots) {
   co_return Result<>{};
 }
 
+// Returns nothing if each entry that a backup has skipped was removed or replaced since `started`.
+static Task<std::string> describe_unreadable(BackupHost& host, std::vector<SkippedEntry> skipped,
+                                             std::string dir, WallTime started) {
+  for (const SkippedEntry& entry : skipped) {
+    // An error such as EIO is no less real in a file that changes.
+    const WallTime since = entry.error.empty() ? started : WallTime::max();
+    if (!entry.path.empty() && co_await host.is_gone_or_changed(dir + entry.path, since)) continue;
+    co_return fmt::format("its copy lacks what cannot be read{}{}",
+                          entry.path.empty() ? "" : ", such as ." + entry.path,
+                          entry.error.empty() ? "" : " (" + entry.error + ")");
+  }
+  co_return "";
+}
+
 Task<Result<BackupCopy>> Repository::add(ResticJob job, Producer input) {
   job.args.insert(job.args.begin(), {"backup", "--json", "--quiet"});
   std::string output;
-  const auto added = co_await run_locked(std::move(job), keep_end_in(output), std::move(input));
-  if (!added && !added.error().is(kFilesVanished)) co_return fail(added.error());
-  co_return parse_backup_summary(output);
+  const WallTime started = host_.loop.wall_now();
+  const auto added = co_await run_locked(job, keep_end_in(output), std::move(input));
+  auto copy = parse_backup_summary(output);
+  if (added) co_return copy;
+  if (!copy || job.source_dir.empty() || cancel_->is_cancelled()) co_return fail(added.error());
+
+  copy->flaw = co_await describe_unreadable(host_.host, parse_skipped_entries(restic_errors_), job.source_dir,
+                                            started);
+  // It would look as if the item had been emptied.
+  if (!copy->flaw.empty() && copy->size_bytes == 0) co_return fail(added.error());
+  co_return copy;
 }
 
 // By itself, restic would choose the latest snapshot, which may be that of an interrupted backup.
@@ -172,8 +231,9 @@ Task<Result<BackupCopy>> Repository::add_clone(std::string dir, std::string pare
 }
 
 Task<Result<BackupCopy>> Repository::add_files(std::map<std::string, std::string> files,
-                                               std::vector<std::string> tags) {
-  ResticJob job{.args = {"--force", "--tag", join(tags, ","), fmt::format("{}/backup", kResticFilesDir)}};
+                                               std::vector<std::string> tags, std::string host_name) {
+  ResticJob job{.args = {"--force", "--host", std::move(host_name), "--tag", join(tags, ","),
+                         fmt::format("{}/backup", kResticFilesDir)}};
   for (auto& [name, content] : files) job.files["backup/" + name] = std::move(content);
   CO_TRY(BackupCopy copy, co_await add(std::move(job)));
   co_await change_reserve(kCreateReserveCommand);
@@ -192,7 +252,7 @@ Task<Result<std::string>> Repository::restore(ResticJob job) {
     co_return Result<>{};
   };
   job.sends_errors_to_output = true;
-  const auto restored = co_await run(std::move(job), collect);
+  const auto restored = co_await run_once(std::move(job), collect, /*input=*/nullptr);
   if (restored) co_return errors.describe_attributes();
   if (cancel_->is_cancelled() || errors.other_lines().empty()) co_return fail(restored.error());
   if (errors.are_all_about_attributes()) co_return errors.describe_attributes();
@@ -202,11 +262,14 @@ Task<Result<std::string>> Repository::restore(ResticJob job) {
 Task<Result<>> Repository::restore_and_sync(ResticJob job) {
   job.args.insert(job.args.begin(), {"restore", "--quiet", "--no-lock"});
   job.args.emplace_back("--sparse");
-  auto warning = co_await restore(job);
+  const auto run_restore = [&] {
+    return outlast_rate_limit<std::string>(host_.loop, access_, *cancel_, [&] { return restore(job); });
+  };
+  auto warning = co_await run_restore();
   // Release 0.14 cannot restore holes.
   if (!warning && warning.error().is(kUnknownResticFlag)) {
     job.args.pop_back();
-    warning = co_await restore(job);
+    warning = co_await run_restore();
   }
   CO_TRY(extract_warning_, std::move(warning));
 
@@ -215,7 +278,7 @@ Task<Result<>> Repository::restore_and_sync(ResticJob job) {
   if (!extract_warning_.empty()) {
     for (const char* pattern : {"user.*", "system.posix_acl_*", "security.capability"})
       job.args.push_back(fmt::format("--include-xattr={}", pattern));
-    const auto repeated = co_await restore(job);
+    const auto repeated = co_await run_restore();
     if (!repeated && !repeated.error().is(kUnknownResticFlag)) co_return fail(repeated.error());
   }
   co_return co_await host_.host.sync_file_system(job.destination_dir);

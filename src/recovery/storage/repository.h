@@ -30,7 +30,8 @@ struct ResticHost {
 struct RepositoryAccess {
   BackupTarget target;
   std::string name, password;
-  std::string writer;  // the host name of new snapshots and locks
+  std::string writer;                     // the host name of new snapshots and locks
+  std::vector<std::string> former_hosts;  // Their locks are this writer's, too.
 };
 
 template <class A>
@@ -46,7 +47,7 @@ class Repository {
   Repository(const ResticHost& host, RepositoryAccess access, Cancel cancel)
       : host_(host), access_(std::move(access)), cancel_(std::move(cancel)) {}
 
-  // Call one of these three first. Unlike the others, they give up on an unreachable target within a minute.
+  // Call one of these three first. Unlike the others, they give up on an unreachable target within minutes.
   Task<Result<std::vector<ResticSnapshot>>> list();
   // Whether this node's restic is known to save what BackupHost::has_unusual_link() finds.
   Task<bool> saves_unusual_links();
@@ -61,13 +62,15 @@ class Repository {
   // Returns a directory that lasts as long as restic's cache, but which restic cannot write to.
   std::string manifest_dir() const;
 
+  // A copy of these two has a flaw if it lacks entries that cannot be read.
   // restic skips the files that have the same size, mtime, ctime and inode in the snapshot `parent`. Without
   // a parent, it reads all. The path must have no symbolic link, and may be a regular file.
   Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent);
   // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
   Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
   // The snapshot has the files in kResticFilesDir + "/backup". It also reserves space for remove().
-  Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags);
+  Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags,
+                                     std::string host_name);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
   // Restores the snapshot of a directory into `dir`, and syncs it. It leaves the `excluded` paths alone,
@@ -94,6 +97,7 @@ class Repository {
  private:
   std::string cache_dir() const { return host_.cache_dir + "/" + access_.name; }
   Result<ResticJob> complete(ResticJob job) const;
+  Task<Result<>> run_once(ResticJob job, Sink output, Producer input);
   Task<Result<>> run_locked(ResticJob job, Sink output, Producer input = nullptr);
   Task<Result<std::string>> run_briefly(ResticJob job);
   Task<Result<BackupCopy>> add(ResticJob job, Producer input = nullptr);
@@ -105,6 +109,7 @@ class Repository {
   const RepositoryAccess access_;
   const Cancel cancel_;
   std::string extract_warning_;
+  std::string restic_errors_;  // the standard error of the last failed run_once()
 };
 
 // Deletes the caches of all repositories but these.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/json_path.h"
@@ -43,8 +44,8 @@ static std::vector<std::string> meaningful_lines(const std::string& text) {
         if (line.starts_with(prefix)) line.erase(0, prefix.size());
       if (const size_t retry = line.find("retrying after "); retry != line.npos)
         line.erase(0, std::min(line.find(": ", retry), line.size() - 2) + 2);
-      const bool is_noise =
-          line.empty() || contains_any(line, {"/dev/tty", "Permanently added", "@@@", "panal-unpack exited"});
+      const bool is_noise = line.empty() || contains_any(line, {"/dev/tty", "Permanently added", "@@@",
+                                                                "ssh: ** ", "panal-unpack exited"});
       if (!is_noise && std::ranges::count(lines, line) == 0) lines.push_back(std::move(line));
     }
   }
@@ -77,29 +78,34 @@ static bool says_cache_is_full(const std::string& line) {
          contains_any(line, {"no space left", "quota exceeded"});
 }
 
-static bool says_files_have_vanished(const std::vector<std::string>& lines) {
-  const auto is_warning = [](const std::string& line) {
-    return line.contains("source file could not be read");
-  };
-  return std::ranges::any_of(lines, is_warning) && std::ranges::all_of(lines, [&](const std::string& line) {
-           return is_warning(line) || line.contains("no such file or directory");
-         });
+// Any doubt must count as an outage, because a damaged repository is never used again.
+static bool says_repository_is_damaged(const std::string& line) {
+  if (line.starts_with("pack ") && line.ends_with(": does not exist")) return true;
+  if (line.contains("input/output error")) return line.contains(fmt::format(" {}/", kResticRepositoryDir));
+  return contains_any(line, {"ID does not match", "unexpected file size", "ciphertext verification failed",
+                             "invalid data returned", "not found in repository", "not found in index"});
 }
 
-// restic may exit before it has passed on what ssh has printed.
+static bool says_ssh_was_refused(const std::string& line) {
+  return line.starts_with("ssh: ") &&
+         contains_any(line, {"Connection refused", "Connection reset", "Connection closed"});
+}
+
+// restic may exit before it has passed on what ssh has printed. The cause follows any banner or warning.
 static Error explain_ssh_error(const std::string& text, const std::vector<std::string>& lines) {
-  const auto line =
-      std::ranges::find_if(lines, [](const std::string& other) { return other.starts_with("ssh: "); });
-  const bool has_other_host_key = text.contains("@@@@");
-  if (line != lines.end() && !has_other_host_key)
-    return {Code::kUnavailable,
-            to_utf8(line->substr(line->starts_with("ssh: ssh: ") ? 5 : 0, kMaxResticLineBytes))};
+  const std::string new_key =
+      "another host key: to accept a new host key, run \"panal backup target\" again with --credentials";
+  if (contains_any(text, {"Host key verification failed", "REMOTE HOST IDENTIFICATION"}))
+    return {Code::kUnavailable, "the SFTP server has " + new_key};
+  for (const std::string& line : lines | std::views::reverse)
+    if (line.starts_with("ssh: "))
+      return {Code::kUnavailable,
+              to_utf8(line.substr(line.starts_with("ssh: ssh: ") ? 5 : 0, kMaxResticLineBytes)),
+              says_ssh_was_refused(line) ? &kSshRefused : nullptr};
+  if (text.contains("@@@@")) return {Code::kUnavailable, "the SFTP server has " + new_key};
   return {Code::kUnavailable,
-          std::string(has_other_host_key
-                          ? "the SFTP server has"
-                          : "ssh has failed, because the server is unreachable, refuses the key or has") +
-              " another host key: to accept a new host key, run \"panal backup target\" again with "
-              "--credentials"};
+          "ssh has failed, because the server is unreachable, refuses the key or has " + new_key,
+          &kSshRefused};
 }
 
 Error explain_restic_error(Error error) {
@@ -108,12 +114,14 @@ Error explain_restic_error(Error error) {
     return {Code::kNotFound, "the repository does not exist", &kRepositoryMissing};
   if (error.message.contains("wrong password or no key found"))
     return {Code::kForbidden, "the key does not open the repository", &kWrongRepositoryPassword};
-  if (error.message.contains("unable to start the sftp session"))
+  // The second is from sftp, which changes the reserve.
+  if (error.message.contains("unable to start the sftp session") ||
+      error.message.starts_with("ssh: connect to host "))
     return explain_ssh_error(error.message, lines);
+  if (std::ranges::any_of(lines, says_repository_is_damaged)) error.reason = &kRepositoryDamaged;
   if (error.message.contains("repository is already locked")) error.reason = &kRepositoryLocked;
   if (error.message.starts_with("unknown flag")) error.reason = &kUnknownResticFlag;
   if (std::ranges::any_of(lines, says_target_is_full)) error.reason = &kTargetFull;
-  if (says_files_have_vanished(lines)) error.reason = &kFilesVanished;
   const bool is_cache_full = std::ranges::any_of(lines, says_cache_is_full);
 
   // The first lines have the cause, and the last one restic's conclusion.
@@ -125,6 +133,28 @@ Error explain_restic_error(Error error) {
   }
   error.message = lines.empty() ? "restic has failed without a message" : join(lines, "; ");
   return is_cache_full ? wrap("the disk of the data root is full", std::move(error)) : error;
+}
+
+std::vector<SkippedEntry> parse_skipped_entries(const std::string& errors) {
+  std::vector<SkippedEntry> entries;
+  for (const std::string& raw : split(errors, '\n')) {
+    const std::string line(trim(raw));
+    const Json json = parse_json(line).value_or(Json());
+    // The scan only estimates the size.
+    if (string_at(json, {"message_type"}) != "error" || string_at(json, {"during"}) == "scan") continue;
+    std::string error = plain_error_line(line), path = string_at(json, {"item"});
+    if (error.ends_with("no such file or directory")) continue;
+    // Release 0.14 prints some errors as an empty object.
+    if (error == line || error.contains("changed type")) error.clear();
+    // restic replaces the bytes of a name that is not UTF-8.
+    const bool is_known = path.starts_with(fmt::format("{}/", kResticDataDir)) && !path.contains("\uFFFD");
+    path.erase(0, is_known ? std::string_view(kResticDataDir).size() : path.npos);
+    entries.push_back({std::move(path), to_utf8(error.substr(0, kMaxResticLineBytes))});
+  }
+  // Only the start of a long list is kept.
+  if (!errors.contains("source file could not be read"))
+    entries.push_back({.error = "restic has reported too many errors to examine them"});
+  return entries;
 }
 
 void RestoreErrors::append(std::string_view data) {

@@ -12,8 +12,10 @@ inline constexpr ErrorReason kWrongRepositoryPassword{"the password does not ope
 inline constexpr ErrorReason kRepositoryLocked{"the repository is locked"};
 inline constexpr ErrorReason kTargetFull{"the target has no space left"};
 inline constexpr ErrorReason kUnknownResticFlag{"this release of restic lacks a flag"};
-// restic has saved a snapshot, which lacks only files that were deleted while it ran.
-inline constexpr ErrorReason kFilesVanished{"files have vanished during the backup"};
+// The target has responded, and what it has is wrong or incomplete.
+inline constexpr ErrorReason kRepositoryDamaged{"the repository is damaged"};
+// That is also how a firewall limits the rate of connections.
+inline constexpr ErrorReason kSshRefused{"the SFTP server has refused or closed the connection"};
 
 struct ResticSnapshot {
   std::string id, hostname;
@@ -39,6 +41,15 @@ class RestoreErrors {
   int64_t attribute_count_ = 0, total_count_ = 0;  // as restic reports them
   int64_t lost_count_ = 0;  // of the files whose failures panal-unpack has kept from restic
 };
+
+// A file or a directory that `restic backup` has left out of a snapshot.
+struct SkippedEntry {
+  std::string path;   // below the source, with a leading slash; empty if it is not known
+  std::string error;  // empty if restic gives no cause, or one that a removal also has
+};
+// Reads the standard error of a backup that has failed after it has saved its snapshot. The result lacks the
+// entries that were certainly deleted meanwhile.
+std::vector<SkippedEntry> parse_skipped_entries(const std::string& errors);
 
 // Reduces restic's standard error to its cause, and sets one of the reasons above if it applies.
 Error explain_restic_error(Error error);

@@ -16,17 +16,51 @@ TEST_CASE("restic output: only a definite answer means that a repository is miss
              .is(kRepositoryMissing));
 }
 
-TEST_CASE("restic output: a backup may lack only files that have vanished") {
-  const std::string vanished =
-      R"({"message_type":"error","error":{"Op":"lstat","Path":"/data/a","Err":2},"item":"/data/a"})"
-      "\n";
-  const std::string unreadable =
-      R"({"message_type":"error","error":{"message":"read /data/b: input/output error"}})"
-      "\n";
-  const std::string warning = "Warning: at least one source file could not be read\n";
-  CHECK(explained(vanished + warning).is(kFilesVanished));
-  CHECK(!explained(vanished + unreadable + warning).is(kFilesVanished));
-  CHECK(!explained(vanished).is(kFilesVanished));
+TEST_CASE("restic output: the entries that a backup has skipped") {
+  const auto skipped = [](const std::string& error, const std::string& item = "/data/a") {
+    return parse_skipped_entries("subprocess ssh: Welcome\n{\"message_type\":\"error\",\"error\":" + error +
+                                 ",\"during\":\"archival\",\"item\":\"" + item +
+                                 "\"}\nWarning: at least one source file could not be read\n");
+  };
+  CHECK(skipped(R"({"Op":"lstat","Path":"/data/a","Err":2})").empty());
+  CHECK(skipped(R"({"message":"lstat /data/a: no such file or directory"})").empty());
+  CHECK(skipped(R"({"Op":"read","Path":"/data/a","Err":5})").at(0).error.contains("input/output error"));
+  CHECK(skipped(R"({"message":"read /data/a: input/output error"})").at(0).path == "/a");
+  CHECK((skipped("{}").at(0).error.empty() && skipped("{}").at(0).path == "/a"));
+  CHECK(skipped("{}", "/data/\\ufffd").at(0).path.empty());
+  CHECK(parse_skipped_entries("a list without its end").size() == 1);
+}
+
+TEST_CASE("restic output: only wrong or missing data is damage") {
+  for (const char* text :
+       {"Pack ID does not match, want 96ff, got 29ea", "pack 96ff: does not exist",
+        "pack 96ff: unexpected file size: got 1000, expected 300127",
+        "error for tree cf7d:\n  decrypting blob cf7d failed: ciphertext verification failed",
+        "error: error loading index 5e7f: load <index/5e7f>: invalid data returned",
+        "error for tree f164:\n  id f164 not found in repository",
+        "download error: read /repository/data/96/96ff: input/output error"})
+    CHECK_MESSAGE(explained(text + std::string("\nFatal: repository contains errors")).is(kRepositoryDamaged),
+                  text);
+  for (const char* text : {"pack 96ff failed to download: unexpected HTTP response (503)",
+                           "download error: connection lost", "write /cache/a: input/output error"})
+    CHECK_MESSAGE(!explained(text + std::string("\nFatal: repository contains errors")).reason, text);
+}
+
+TEST_CASE("restic output: ssh's banners and warnings do not hide its error") {
+  const auto ssh_error = [](const std::vector<std::string>& lines) {
+    std::string text;
+    for (const std::string& line : lines) text += "subprocess ssh: " + line + "\n";
+    return explained(text + "Fatal: unable to start the sftp session, error: EOF");
+  };
+  const std::string denied = "ana@nas: Permission denied (publickey).";
+  for (const char* line : {"Authorized use only.", "@@@@@@@@", "** WARNING: connection is not using a"}) {
+    const Error error = ssh_error({line, denied});
+    CHECK((error.message == "ssh: " + denied && !error.reason));
+  }
+  CHECK(ssh_error({"@@@@@@@@", "Host key verification failed."}).message.contains("server has another host"));
+  CHECK(ssh_error({"ssh: connect to host nas port 22: Connection refused"}).is(kSshRefused));
+  CHECK(ssh_error({"kex_exchange_identification: read", "Connection reset by nas port 22"}).is(kSshRefused));
+  CHECK(ssh_error({}).is(kSshRefused));
 }
 
 TEST_CASE("restic output: a full disk of the node is not a full target") {

@@ -112,11 +112,17 @@ TreeSurvey survey_live_tree(const std::string& dir, WallTime since) {
     add(survey.size_bytes, info.st_size);
     add(survey.allocated_bytes, info.st_blocks * S_BLKSIZE);
     if (change_time(info) < since - kFileClockLag) return;
-    survey.has_changed = true;
+    survey.has_changed_entry = true;
     add(survey.changed_bytes, info.st_size);
   });
-  if (!is_readable || survey.entry_count == 0) survey.has_changed = true;
+  survey.has_changed = survey.has_changed_entry || !is_readable || survey.entry_count == 0;
   return survey;
+}
+
+bool is_entry_gone_or_changed(const std::string& path, WallTime since) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) != 0) return errno == ENOENT || errno == ENOTDIR;
+  return change_time(info) >= since - kFileClockLag;
 }
 
 // ---- Snapshots of cluster volumes

@@ -69,6 +69,13 @@ Task<TreeSurvey> LinuxBackupHost::survey(std::string dir, WallTime since) {
   co_return survey.value_or(TreeSurvey{.has_changed = true});
 }
 
+Task<bool> LinuxBackupHost::is_gone_or_changed(std::string path, WallTime since) {
+  const auto examine = [path, since](HostFiles&) -> Result<bool> {
+    return is_entry_gone_or_changed(path, since);
+  };
+  co_return (co_await shares_.access_all({UserPath(path)}, examine)).value_or(false);
+}
+
 Task<bool> LinuxBackupHost::has_unusual_link(std::string dir) {
   const auto search = [dir](HostFiles&) -> Result<bool> { return tree_has_unusual_link(dir); };
   co_return (co_await shares_.access_all({UserPath::tree(dir)}, search)).value_or(false);

@@ -15,6 +15,7 @@ class LinuxBackupHost final : public BackupHost {
                             std::shared_ptr<CancelToken> cancel) override;
   Task<Result<PreparedPass>> prepare_pass(std::string dir, EarlierPass earlier) override;
   Task<TreeSurvey> survey(std::string dir, WallTime since) override;
+  Task<bool> is_gone_or_changed(std::string path, WallTime since) override;
   Task<bool> has_unusual_link(std::string dir) override;
   Task<bool> has_injected_file(std::string layer, WallTime container_created) override;
   Task<Result<>> update_local_copy(LocalCopyJob job, std::shared_ptr<CancelToken> cancel) override;

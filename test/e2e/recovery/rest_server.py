@@ -25,7 +25,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         files = dict(self.server.files)
-        if self.path.endswith("/"):
+        if self.server.owner.is_unavailable(self.path):
+            self._respond(503)
+        elif self.path.endswith("/"):
             entries = [{"name": path.removeprefix(self.path), "size": len(data)} for path, data in files.items() if path.startswith(self.path)]
             self._respond(200, json.dumps(entries).encode())
         elif self.path in files:
@@ -55,9 +57,10 @@ class RestServer(contextlib.ExitStack):
     def __init__(self, switch: lab.Host, address: str, on_write: Callable[[str, str], None], port: int = 8001) -> None:
         super().__init__()
         self.target = Target(f"rest:http://{address}:{port}/panal", directory="")
+        self.is_unavailable: Callable[[str], bool] = lambda _path: False  # for reading
         server: Any = http.server.ThreadingHTTPServer((address, port), _Handler, bind_and_activate=False)
         server.socket.close()
-        server.socket, server.files, server.on_write = listen(switch, address, port), {}, on_write
+        server.socket, server.files, server.on_write, server.owner = listen(switch, address, port), {}, on_write, self
         self.callback(server.server_close)
         self.callback(server.shutdown)
         threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -75,14 +75,14 @@ class VanishedTest(VanishedCase):
         self.back_up()
         self.assertEqual(self.vanished(), {})
 
-    def test_a_lost_repository_is_reported_until_its_backups_are_deleted(self):
+    def test_a_lost_repository_is_reported_and_written_again(self):
         self.shell("notes", "echo one > note")
         target = self.storage.directory()
         self.set_target(target)
         first = self.status()["State"]["Last"]["ID"]
         shutil.rmtree(*glob.glob(target.directory + "/volume-notes-*"))
         second = self.back_up()
-        self.assertIn("panal backup rm " + first, self.wait(lambda: self.problems().get("backup-check"), "the loss is noticed")["Fix"])
+        self.assertIn(f"backup {first} of the local volume notes", self.wait(lambda: self.problems().get("backup-check"), "the loss is noticed")["Message"])
         self.assertEqual(self.panal("backup", "ls", "--format", "{{.State}}").lines, ["damaged", "complete"])
         self.assertFails(self.panal("backup", "rm", second), "is the newest")
         self.panal("backup", "rm", first).check()

@@ -1,0 +1,173 @@
+#include "recovery/backups/retention.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "agent/volumes/retention.h"
+
+namespace panal {
+namespace {
+
+constexpr Duration kManualAndFinalAge = std::chrono::days(30), kPredecessorAge = std::chrono::days(35);
+constexpr size_t kKeptManualCount = 10;
+
+// Each of the periods that have a backup keeps its first complete one, or else its last. A backup therefore
+// never displaces an earlier one of its own period, and weeks offline expire nothing. The latest periods are
+// those that were written last, whatever a wrong clock has called them.
+std::vector<const BackupSummary*> choose_by_period(const std::vector<BackupSummary>& backups,
+                                                   Duration period) {
+  std::map<WallTime, const BackupSummary*> chosen;
+  for (const BackupSummary& backup : backups)
+    if (const BackupSummary*& best = chosen[period_start(backup.time, period)]; !best || !best->is_complete)
+      best = &backup;
+  std::vector<const BackupSummary*> newest_first;
+  newest_first.reserve(chosen.size());
+  for (const auto& [start, backup] : chosen) newest_first.push_back(backup);
+  std::ranges::sort(newest_first, std::greater());
+  return newest_first;
+}
+
+std::vector<BackupSummary> select_complete(std::vector<BackupSummary> backups) {
+  std::erase_if(backups, [](const BackupSummary& backup) { return !backup.is_complete; });
+  return backups;
+}
+
+// Each method is one reason to keep backups.
+class BackupRetention {
+ public:
+  BackupRetention(const std::vector<BackupSummary>& backups, const NextBackup& next_backup)
+      : all_(backups),
+        complete_(select_complete(backups)),
+        next_backup_(next_backup),
+        now_(backups.back().time) {}
+
+  std::map<std::string, WallTime> run(const std::vector<RetentionRule>& rules) {
+    keep(all_.back().id, next_backup_(now_));
+    if (!complete_.empty()) keep(complete_.back().id, next_backup_(now_));
+    for (const std::string& id : all_.back().whole_backups) keep(id, WallTime::max());
+    keep_last_of_predecessors();
+
+    Duration shortest = std::chrono::days(1), reach{};
+    for (const RetentionRule& rule : rules) {
+      shortest = std::min(shortest, rule.period);
+      reach = std::max<Duration>(reach, rule.period * rule.count);
+      // While a node is away, partial backups are the only history of the others.
+      for (const auto* backups : {&complete_, &all_})
+        rule.period == Duration{} ? keep_last(*backups, rule.count) : keep_by_period(*backups, rule);
+    }
+    for (const BackupSummary& backup : all_)
+      if (!has_elapsed(now_, backup.time, shortest))
+        keep(backup.id, first_backup_from(backup.time + shortest));
+    // Shorter rules may have been set to make room.
+    if (reach > kManualAndFinalAge) {
+      for (const auto* backups : {&complete_, &all_}) keep_manual(*backups);
+      keep_final_copies();
+    }
+    return std::move(kept_);
+  }
+
+ private:
+  void keep(const std::string& id, WallTime until) { kept_[id] = std::max(kept_[id], until); }
+  WallTime first_backup_from(WallTime time) const { return next_backup_(time - Duration(1)); }
+
+  void keep_last(const std::vector<BackupSummary>& backups, size_t count) {
+    WallTime until = now_;
+    for (size_t rank = count; rank > 0; --rank) {
+      until = next_backup_(until);
+      if (rank <= backups.size()) keep(backups[backups.size() - rank].id, until);
+    }
+  }
+
+  void keep_by_period(const std::vector<BackupSummary>& backups, const RetentionRule& rule) {
+    if (backups.empty()) return;
+    const std::vector<const BackupSummary*> chosen = choose_by_period(backups, rule.period);
+    const WallTime next = next_backup_(now_);
+    WallTime until = backups.back().time;
+    for (size_t rank = rule.count; rank > 0; --rank) {
+      until = first_backup_from(period_start(until, rule.period) + rule.period);
+      if (rank > chosen.size()) continue;
+      const BackupSummary& backup = *chosen[rank - 1];
+      const bool is_displaced =
+          !backup.is_complete && period_start(backup.time, rule.period) == period_start(next, rule.period);
+      keep(backup.id, is_displaced ? next : until);
+    }
+  }
+
+  // The original may still run, and its last backup has the records that its next one continues.
+  void keep_last_of_predecessors() {
+    std::set<std::string> writers = {all_.back().writer};
+    for (const BackupSummary& backup : all_ | std::views::reverse)
+      if (writers.insert(backup.writer).second && now_ - backup.time < kPredecessorAge)
+        keep(backup.id, first_backup_from(backup.time + kPredecessorAge));
+  }
+
+  // The two newest backups must agree that the time is over, so that one with a wrong clock cannot end it.
+  void keep_for_a_month(const std::string& id, WallTime since) {
+    if (!has_elapsed(now_, since, kManualAndFinalAge))
+      keep(id, next_backup_(first_backup_from(since + kManualAndFinalAge)));
+    else if (all_.size() > 1 && !has_elapsed(all_[all_.size() - 2].time, since, kManualAndFinalAge))
+      keep(id, next_backup_(now_));
+  }
+
+  void keep_manual(const std::vector<BackupSummary>& backups) {
+    size_t count = 0;
+    for (const BackupSummary& backup : backups | std::views::reverse)
+      if (backup.is_manual && count++ < kKeptManualCount) keep_for_a_month(backup.id, backup.time);
+  }
+
+  // The backup that says so stays as long.
+  void keep_final_copies() {
+    std::set<std::string> earlier;
+    for (const BackupSummary& backup : all_) {
+      if (earlier.contains(backup.final_backup))
+        for (const std::string& id : {backup.final_backup, backup.id}) keep_for_a_month(id, backup.time);
+      earlier.insert(backup.id);
+    }
+  }
+
+  const std::vector<BackupSummary>& all_;
+  const std::vector<BackupSummary> complete_;
+  const NextBackup& next_backup_;
+  const WallTime now_;
+  std::map<std::string, WallTime> kept_;
+};
+
+}  // namespace
+
+std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummary>& backups,
+                                                  const std::vector<RetentionRule>& rules,
+                                                  const NextBackup& next_backup) {
+  if (!backups.empty() && !rules.empty()) return BackupRetention(backups, next_backup).run(rules);
+  std::map<std::string, WallTime> kept;
+  for (const BackupSummary& backup : backups) kept[backup.id] = WallTime::max();
+  return kept;
+}
+
+std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
+                                              const std::vector<RetentionRule>& rules) {
+  // The schedule affects only the times.
+  const auto kept = find_kept_backups(backups, rules, [](WallTime after) { return after + 1s; });
+  std::vector<std::string> expired;
+  for (const BackupSummary& backup : backups)
+    if (!kept.contains(backup.id)) expired.push_back(backup.id);
+  return expired;
+}
+
+bool drops_final_copy(const std::vector<BackupItem>& earlier, const BackupManifest& manifest) {
+  std::set<std::string> ids, repositories;
+  for (const BackupItem& item : manifest.items) {
+    ids.insert(item.id);
+    repositories.insert(item.repository);
+  }
+  // Each version of an image is an item, and they share a repository.
+  return std::ranges::any_of(earlier, [&](const BackupItem& item) {
+    return item.has_data() && !ids.contains(item.id) &&
+           (item.kind != BackupKind::kImage || !repositories.contains(item.repository));
+  });
+}
+
+std::string find_whole_backup(const BackupItem& item, const std::string& previous_id) {
+  return item.has_copy() && item.copy.flaw.empty() ? previous_id : item.copy.whole_backup;
+}
+
+}  // namespace panal
