@@ -24,6 +24,7 @@ class NameService(socketserver.BaseRequestHandler):
 
 class TargetTest(RecoveryCase):
     long = True
+    deadline = 600  # restic retries each write to a full SFTP server, and Panal each refused connection.
     managers, workers = 1, 0
 
     def setUp(self):
