@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/path.h"
 #include "base/text.h"
@@ -70,6 +71,28 @@ std::string with_panal_bridge(std::string rule) {
   return rule;
 }
 
+Blocker describe_start_fault(const StartFault& fault) {
+  using enum StartFault::Cause;
+  const std::string& subject = fault.subject;
+  switch (fault.cause) {
+    case kMissingPath:
+      return {"it mounts " + subject + ", which no longer exists",
+              "put the files back, or recreate it with their new path"};
+    case kOtherPath:
+    case kReplacedPath:
+      return {"it mounts " + subject + ", which is no longer what it has mounted",
+              "put the files back, or restart it if it should have those that are there now"};
+    case kMissingDevice:
+      return {"its device " + subject + " no longer exists",
+              "connect the device, or recreate it with the new path"};
+    case kMissingContainer:
+      return {"it needs the container " + subject + ", which was removed or does not move", "recreate it"};
+    case kStoppedContainer:
+      return {"it needs the container " + subject + ", which is stopped", "start " + subject};
+  }
+  std::unreachable();
+}
+
 class HostPlanner {
  public:
   HostPlanner(const HostSurvey& survey, std::vector<std::string> skips)
@@ -77,9 +100,11 @@ class HostPlanner {
 
   HostPlan to_panal() {
     check_files();
+    check_start_faults();
     check_mount_points(survey_.docker_volumes);
     check_units();
     check_bound_units();
+    check_boot();
     check_directives();
     check_jobs();
     check_firewall();
@@ -95,6 +120,7 @@ class HostPlanner {
           (is_within(clean_absolute_path(used.path), volumes) || is_within(used.trace.back(), volumes)))
         block("volume " + used.name + ": it mounts " + used.path + ", whose data moves away",
               "remove that volume, which keeps the data");
+    check_start_faults();
     check_mount_points(volumes);
     check_units();
     return std::move(plan_);
@@ -123,9 +149,11 @@ class HostPlanner {
   bool is_served_by_view(const HostPath& used, const std::string& path) const;
   bool loses_volumes(const HostPath& used) const;
   void check_path(const HostPath& used);
+  void check_start_faults();
   void check_mount_points(const std::string& volumes);
   void check_units();
   void check_bound_units();
+  void check_boot();
   void check_directives();
   void check_jobs();
   void check_firewall();
@@ -208,6 +236,23 @@ void HostPlanner::check_path(const HostPath& used) {
                 "also mount a directory above " + survey_.data_root + " and read them from there afterwards");
 }
 
+void HostPlanner::check_start_faults() {
+  std::set<std::string> replaced;
+  for (const StartFault& fault : survey_.start_faults) {
+    const Blocker described = describe_start_fault(fault);
+    if (fault.cause == StartFault::Cause::kReplacedPath)
+      replaced.insert(fault.subject + " in " + fault.name);
+    else
+      block(fmt::format("{} {}: it would not start again as it is, because {}", fault.kind, fault.name,
+                        described.reason),
+            described.remedy + ", or stop it");
+  }
+  if (!replaced.empty())
+    plan_.notes.push_back(
+        "These mounted files were replaced, and the containers get the new ones when they start: " +
+        summarize_names(std::vector(replaced.begin(), replaced.end())) + ".");
+}
+
 // A mount moves with its directory, but returns to its former path at the next boot.
 void HostPlanner::check_mount_points(const std::string& volumes) {
   for (const std::string& path : survey_.mount_sources)
@@ -244,6 +289,15 @@ void HostPlanner::check_bound_units() {
           "replace its BindsTo= or Requisite= with Requires=, in 'systemctl edit --full " + unit.name + "'");
 }
 
+// Whatever starts such a Docker may first provide the containers' data.
+void HostPlanner::check_boot() {
+  if (!survey_.does_docker_start_at_boot)
+    block(
+        "host: docker.service is not enabled at boot, but Panal would start the containers at every boot",
+        "run 'systemctl enable docker', with WantedBy=multi-user.target in that unit. If the containers must "
+        "wait for a disk, first add RequiresMountsFor= with 'systemctl edit docker', which Panal inherits");
+}
+
 // A value is never printed, because it may have a password.
 void HostPlanner::check_directives() {
   std::map<std::string, std::set<std::string>> dropped;  // by file
@@ -277,9 +331,12 @@ void HostPlanner::check_jobs() {
   };
   const auto names_data_root = [this](const std::string& path) { return is_within(path, survey_.data_root); };
   for (const HostJob& job : survey_.jobs) {
-    if (job.stops_docker && !job.stops_containers && !survey_.has_live_restore)
-      block_file(job.file, "it stops Docker's unit, which would no longer stop the containers",
-                 "make it use 'docker stop' and 'docker start'");
+    if (job.uses_docker_unit)
+      block_file(job.file,
+                 "it uses Docker's unit, which would stay inactive and no longer stop, start or restart the "
+                 "containers",
+                 "make it use 'docker stop', 'docker start' or 'docker restart' on the containers, or "
+                 "'docker info' as a check");
     if (survey_.has_views && std::ranges::any_of(job.paths, names_old_volumes))
       plan_.notes.push_back(
           fmt::format("{} names {}, which becomes read-only. To write, it must use {}/volumes.", job.file,
@@ -289,9 +346,10 @@ void HostPlanner::check_jobs() {
       block_file(job.file, "it would no longer find the current data in " + survey_.docker_volumes,
                  "add " + survey_.data_root + "/volumes to it");
   }
-  if (!survey_.has_live_restore)
-    plan_.notes.emplace_back(
-        "'systemctl stop docker' no longer stops the containers. A backup must use 'docker stop'.");
+  plan_.notes.emplace_back(
+      "'systemctl start', 'stop' and 'restart docker' no longer affect the containers. Crontabs, system "
+      "units, hooks and their scripts were searched for such commands. Other scripts, users' units and "
+      "other machines were not checked.");
 }
 
 // Without its rules, Docker serves a port through a proxy, which the INPUT chain filters.

@@ -131,10 +131,38 @@ TRAITS = {
         remove="rm -r $root/swarm/stacks"),
     "a job that stops Docker": Trait(
         add="lines /etc/cron.daily/cold 'systemctl stop docker'",
-        blocker="/etc/cron.daily/cold: it stops Docker's unit",
+        blocker="/etc/cron.daily/cold: it uses Docker's unit",
         remedy="lines /etc/cron.daily/cold 'docker stop anchor'",
-        remove="rm /etc/cron.daily/cold",
-        roots=CUSTOM_ROOTS),  # With the default root, a host may have live-restore.
+        remove="rm /etc/cron.daily/cold"),
+    "a unit that restarts Docker after a mount": Trait(
+        add="lines nas.service.d/after.conf [Service] ExecStartPost=-/root/mounted.sh; lines /root/mounted.sh 'sh /root/reload.sh';"
+            "lines /root/reload.sh 'service docker restart'",
+        blocker="/root/reload.sh: it uses Docker's unit",
+        remedy="lines /root/reload.sh 'docker restart anchor'",
+        remove="rm -r nas.service.d /root/mounted.sh /root/reload.sh"),
+    "a Docker that only its socket starts": Trait(
+        add="systemctl disable docker.service; systemctl enable docker.socket",
+        blocker="docker.service is not enabled at boot",
+        remedy="systemctl enable docker"),
+    "a mounted directory that has moved": Trait(
+        add="lines /srv/old/db/file mine; idle moved -v /srv/old/db:/data; mv /srv/old /srv/new; mkdir -p /srv/old/db",
+        blocker="it mounts /srv/old/db, which is no longer what it has mounted",
+        remedy="rm -r /srv/old; mv /srv/new /srv/old",
+        check="docker exec moved grep mine /data/file",
+        remove="rm -r /srv/old"),
+    "a mounted file that an editor has replaced": Trait(
+        add="lines /srv/app.conf old; idle edited -v /srv/app.conf:/var/run/app.conf; sed -i s/old/new/ /srv/app.conf",
+        check="docker exec edited grep new /var/run/app.conf",
+        remove="rm /srv/app.conf"),
+    "a device that was renamed": Trait(
+        add="mknod /srv/ttyUSB0 c 1 3; idle radio --device /srv/ttyUSB0:/dev/ttyUSB0; mv /srv/ttyUSB0 /srv/ttyUSB1",
+        blocker="its device /srv/ttyUSB0 no longer exists",
+        remedy="mv /srv/ttyUSB1 /srv/ttyUSB0",
+        remove="rm /srv/ttyUSB0"),
+    "a shared network whose container was recreated": Trait(
+        add=f"idle vpn; docker run -d --name tunneled --network container:vpn alpine {IDLE}; docker rm -f vpn; idle vpn",
+        blocker="container tunneled: it would not start again",
+        remedy=f"docker rm -f tunneled; docker run -d --name tunneled --network container:vpn alpine {IDLE}"),
 }
 
 
