@@ -50,7 +50,7 @@ struct ResticJob {
   NewRepository
       new_repository;      // If set, an empty repository directory gets these files, and restic does not run.
   std::string ssh_config;  // Set if restic needs ssh.
-  bool refuses_linked_source = false;  // The job fails if `source_dir` leads through a symbolic link.
+  bool refuses_linked_source = false;  // The job fails if its directory of data has a link in its path.
   bool sends_errors_to_output = false;
 };
 

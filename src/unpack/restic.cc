@@ -128,15 +128,18 @@ std::vector<std::string> restic_environment(const ResticJob& job) {
   return env;
 }
 
-// A container may replace a part of the source's path with a link at any moment.
-Result<> enter_sandbox_with_unlinked_source(const ProgramSandbox& sandbox, const std::string& source_dir) {
-  const Fd source = open_resolved(AT_FDCWD, source_dir, O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
+// A container may replace a part of the data's path with a link at any moment.
+Result<> enter_sandbox_with_unlinked_data(const ProgramSandbox& sandbox, const ResticJob& job) {
+  const bool is_restore = !job.destination_dir.empty();
+  const std::string& path = is_restore ? job.destination_dir : job.source_dir;
+  const std::string inner_path = std::string(is_restore ? kResticRestoreDir : "") + kResticDataDir;
+  const Fd data = open_resolved(AT_FDCWD, path, O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
   struct stat wanted{}, mounted{};
-  if (!source || ::fstat(source.get(), &wanted) != 0) return fail(sys_error(errno, "open", source_dir));
+  if (!data || ::fstat(data.get(), &wanted) != 0) return fail(sys_error(errno, "open", path));
   TRYV(enter_program_sandbox(sandbox));
-  if (::stat(kResticDataDir, &mounted) != 0 || mounted.st_dev != wanted.st_dev ||
+  if (::stat(inner_path.c_str(), &mounted) != 0 || mounted.st_dev != wanted.st_dev ||
       mounted.st_ino != wanted.st_ino)
-    return fail(Code::kConflict, source_dir + " was replaced during the backup");
+    return fail(Code::kConflict, path + " was replaced during the " + (is_restore ? "restore" : "backup"));
   return {};
 }
 
@@ -144,7 +147,7 @@ Result<> confine_restic(const ResticJob& job, const ProgramSandbox& sandbox) {
   // restic also works with the daemon's priorities. The I/O priority follows the niceness.
   (void)::setpriority(PRIO_PROCESS, 0, kResticNiceness);
   (void)write_file("/proc/self/oom_score_adj", "500");
-  TRYV(job.refuses_linked_source ? enter_sandbox_with_unlinked_source(sandbox, job.source_dir)
+  TRYV(job.refuses_linked_source ? enter_sandbox_with_unlinked_data(sandbox, job)
                                  : enter_program_sandbox(sandbox));
   if (job.sends_errors_to_output && ::dup2(1, 2) < 0) return fail(sys_error(errno, "dup2"));
   return {};

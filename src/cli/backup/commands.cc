@@ -33,8 +33,7 @@ constexpr Flag kBackupNowFlags[] = {
 constexpr Flag kBackupCheckFlags[] = {{"all", 'a', FlagType::kBool, "Read all data instead of a tenth"}};
 constexpr Flag kBackupResumeFlags[] = {
     {"force", 'f', FlagType::kBool, "End an unfinished restore, and start its services without their data"},
-    {"take-over", 0, FlagType::kBool,
-     "Resume although another swarm has written to the target since the restore"}};
+    {"take-over", 0, FlagType::kBool, "Resume although another swarm or a clone has written to the target"}};
 constexpr Flag kBackupForgetFlags[] = {{"all", 'a', FlagType::kBool, "Forget all items that have vanished"},
                                        {"node", 0, FlagType::kString, "Forget only the items of this node"}};
 constexpr Flag kBackupRemoveFlags[] = {

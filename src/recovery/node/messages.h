@@ -30,7 +30,9 @@ struct NodeRequest {
   bool keeps_original = false;
   std::vector<std::string> nested_paths;
   bool is_covered = false;  // download: another item has brought the files already
-  bool is_manual = false;   // download: nothing has kept containers away from an unfinished earlier one
+  // download: nothing has kept containers away from an unfinished earlier one.
+  // list: a person waits, so the reply has the mounts' sizes.
+  bool is_manual = false;
   // containers: their records, and the volumes and host paths that have their data on this node.
   std::string containers;
   std::vector<std::string> restored;

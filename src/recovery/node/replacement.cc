@@ -36,9 +36,8 @@ Task<Result<>> extract_item(const BackupEngine& engine, const NodeRequest& reque
 
   Shares& shares = engine.restic.shares;
   const auto clear = [dir](HostFiles& files) -> Result<> {
-    TRY(const auto names, files.list_dir(dir));
-    for (const std::string& name : names) TRYV(files.remove_tree(dir + "/" + name));
-    return {};
+    TRYV(files.remove_tree(dir));
+    return files.make_dirs(dir);
   };
   CO_TRYV(co_await shares.access_all({UserPath(dir)}, clear));
   CO_TRY(const auto damaged, co_await extract_despite_damage(repository, item.copy.snapshot, dir));
@@ -212,6 +211,8 @@ Task<Result<>> DataReplacement::stage(Repository& repository, NodeReply& reply) 
   const std::string staged = staged_path(), partial = partial_path();
   CO_TRY(const bool is_staged, co_await has_path(staged_path()));
   if (is_staged) co_return Result<>{};
+  // A container that mounts a directory above could swap the staged one for a link.
+  if (!is_volume()) repository.refuse_linked_destinations();
   if (item_.is_file) co_return co_await repository.extract_file(item_.copy.snapshot, staged);
 
   co_await remove_partial();

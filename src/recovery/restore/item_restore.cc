@@ -76,6 +76,8 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
           item.is_definition ? "has its options, but no data from the backup" : "keeps its newer data"));
     else
       result.items.push_back({item.name, node, item.copy.time, reply->saved_as, reply->warning});
+    if (!reply->has_kept_original && !item.copy.flaw.empty())
+      result.notes.push_back(fmt::format("the copy of {} is not whole: {}", item.name, item.error));
   }
   std::vector<ItemDecision> decisions;
   for (const BackupItem& item : items) {

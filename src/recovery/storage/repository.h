@@ -73,6 +73,8 @@ class Repository {
                                      std::string host_name);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
+  // Makes all further restores fail if their destination leads through a symbolic link.
+  void refuse_linked_destinations() { refuses_linked_destinations_ = true; }
   // Restores the snapshot of a directory into `dir`, and syncs it. It leaves the `excluded` paths alone,
   // which are literal and relative to `dir`.
   Task<Result<>> extract(std::string snapshot, std::string dir, std::vector<std::string> excluded = {});
@@ -109,6 +111,7 @@ class Repository {
   const RepositoryAccess access_;
   const Cancel cancel_;
   std::string extract_warning_;
+  bool refuses_linked_destinations_ = false;
   std::string restic_errors_;  // the standard error of the last failed run_once()
 };
 

@@ -62,7 +62,7 @@ class DefaultPauseTest(test_content.ContentCase):
         return [text.split()[2] for text in last["Warnings"]]
 
     def test_only_the_writers_of_a_busy_item_are_paused(self):
-        self.set_target(self.storage.directory(), "--keep", "all")
+        self.set_target(self.storage.directory(), "--keep", "all", "--bind-mounts", "labeled")
         below = Path(self.storage.directory("srv/app/db").directory)
         self.run_container("reader", "-l", "panal.backup.binds=/v", "-v", f"{below.parent}:/v:ro", "-v", "logs:/logs:ro")
         self.run_container("below", "-v", f"{below}:/v", script=counter("/v/log"))

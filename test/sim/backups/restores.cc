@@ -56,7 +56,7 @@ class WholeRestore {
               .promised = lost.promised,
               .replaced = lost.replaced} {
     site_.settings.writer = generate_writer(world_.entropy);
-    site_.settings.inherited = inherit_backups(target.list(lost.settings), lost.settings);
+    site_.settings.inherited = inherit_backups(target.list(lost), lost.settings);
     Store store = backup_.store;
     forget_nodes(store, world_.entropy);
     store.cluster.restore_holds = find_restore_holds(restore_);

@@ -99,7 +99,7 @@ class Years {
   // Deleting all older backups must leave no copy but the newest one's.
   void make_room(Site& site) {
     world_.note("old backups are deleted");
-    for (const BackupSummary& backup : target_.list(site.settings))
+    for (const BackupSummary& backup : target_.list(site))
       if (!copy_ || backup.writer == site.settings.writer)
         (void)target_.remove(site, {{backup.id}});  // It refuses the newest one.
     if (const StoredBackup* newest = target_.newest(site); newest && !was_restored_)
@@ -140,8 +140,10 @@ class Years {
       world_.note("the clock jumps");
     } else if (kind < 95) {
       target_.capacity = target_.used() + random_.below(8);
-    } else if (kind < 98) {
+    } else if (kind < 97) {
       lose_site();
+    } else if (kind < 99) {
+      start_clone();
     } else {
       start_second_writer();
     }
@@ -270,9 +272,30 @@ class Years {
     was_restored_ = true;
     live(*copy_);
     target_.check(site_);
-    world_.require(find_other_writer(target_.list(site_.settings)) != nullptr,
+    world_.require(find_other_writer(target_.list(site_)) != nullptr,
                    "the original does not notice the second writer");
     live(site_);
+  }
+
+  // Someone copies all machines for a test of an upgrade, and both go on with their backups.
+  void start_clone() {
+    if (copy_) return;
+    world_.note("the machines are cloned");
+    target_.capacity = SIZE_MAX;
+    live(site_);
+    copy_ = site_;
+    was_restored_ = true;
+    live(*copy_);
+    const std::string written_by_clone = target_.newest(*copy_)->summary.id;
+    world_.require(target_.newest(site_)->summary.id != written_by_clone,
+                   "the original would restore the clone's data");
+    const size_t count = target_.list(site_).size();
+    live(site_);
+    live(*copy_);
+    world_.require(target_.list(site_).size() == count + 2, "a backup has expired although a clone writes");
+    for (const Site* site : {&site_, &*copy_})
+      world_.require(find_other_writer(target_.list(*site)) != nullptr,
+                     "a machine does not notice its clone");
   }
 
   World world_;

@@ -69,6 +69,7 @@ struct Site {
   Store store;
   std::list<Machine> machines;
   BackupSettings settings;
+  BackupJobLog jobs;
   std::vector<ItemDecision> decisions;
   // The writes in the last copy of each lineage, until a person gives it up.
   std::map<uint64_t, uint64_t> promised;

@@ -7,19 +7,22 @@
 #include "recovery/backups/expiry_plan.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/backups/loss_report.h"
+#include "recovery/backups/retention.h"
 #include "recovery/storage/history.h"
+#include "recovery/storage/job_log.h"
 
 namespace panal::backup_sim {
 
-std::vector<BackupSummary> Target::list(const BackupSettings& settings) const {
+std::vector<BackupSummary> Target::list(const Site& site) const {
   std::vector<BackupSummary> summaries;
-  for (const StoredBackup& backup : backups_)
-    summaries.emplace_back(backup.summary).is_foreign = !settings.owns(backup.summary);
+  summaries.reserve(backups_.size());
+  for (const StoredBackup& backup : backups_) summaries.push_back(backup.summary);
+  mark_foreign_backups(site.settings, site.jobs, summaries);
   return summaries;
 }
 
 const StoredBackup* Target::newest(const Site& site) const {
-  const auto selected = select_backup(list(site.settings), {});
+  const auto selected = select_backup(list(site), {});
   for (const StoredBackup& backup : backups_)
     if (selected && !selected->is_foreign && backup.summary.id == selected->id) return &backup;
   return nullptr;
@@ -47,14 +50,18 @@ bool Target::upload(Site& site, BackupPlan& plan, size_t index) {
   }
   const Content content = site.machine_of(item.node_id)->data.at(item.name).content;
   const std::string id = fmt::format("{:08x}", world.next_number++);
-  copies_[id] = {item.repository.empty() ? item.node_id + item.name : item.repository, site.settings.writer,
-                 content};
+  copies_[id] = {item.repository.empty() ? item.node_id + item.name : item.repository, site.jobs.hosts.back(),
+                 content, world.clock()};
   plan.record_copy(index, copies_[id].repository, {id, world.clock(), static_cast<int64_t>(content.writes)});
   return true;
 }
 
 bool Target::back_up(Site& site) {
-  BackupManifest previous = newest(site) ? newest(site)->manifest : BackupManifest{};
+  World& world = *site.world;
+  record_job({std::to_string(world.next_number++), generate_writer(world.entropy)}, list(site), site.settings,
+             site.jobs);
+  const BackupManifest listed = newest(site) ? newest(site)->manifest : BackupManifest{};
+  BackupManifest previous = listed;
   apply_decisions(site.decisions, &site.store, previous);
   BackupPlan plan = plan_backup(&site.store, site.survey(), previous);
   bool has_room = true;
@@ -62,8 +69,9 @@ bool Target::back_up(Site& site) {
     for (const size_t index : indices) has_room &= upload(site, plan, index);
   compare_contents(site, previous, plan.manifest);
   // The index is small, and often fits when the data does not.
-  if (has_room || site.world->random.chance(0.5)) store_backup(site, std::move(plan.manifest));
-  delete_backups(site.settings.writer, *select_expired(list(site.settings), site.settings));
+  if (has_room || site.world->random.chance(0.5)) store_backup(site, listed, std::move(plan.manifest));
+  site.jobs.may_have_locks = !has_room;
+  delete_backups(site, *select_expired(list(site), site.settings));
   return has_room;
 }
 
@@ -95,7 +103,7 @@ void Target::check_reports(Site& site, const BackupManifest& manifest) const {
   }
 }
 
-void Target::store_backup(Site& site, BackupManifest manifest) {
+void Target::store_backup(Site& site, const BackupManifest& previous, BackupManifest manifest) {
   World& world = *site.world;
   manifest.id = fmt::format("{:08x}", world.next_number++);
   manifest.time = world.clock();
@@ -104,7 +112,7 @@ void Target::store_backup(Site& site, BackupManifest manifest) {
                                   .is_complete = manifest.gaps.empty(),
                                   .writer = site.settings.writer,
                                   .sequence = backups_.empty() ? 1 : backups_.back().summary.sequence + 1,
-                                  .has_rival = find_other_writer(list(site.settings)) != nullptr},
+                                  .has_rival = find_other_writer(list(site)) != nullptr},
                       .store = site.store};
   std::string text = fmt::format("backup {} by {}:", manifest.id, site.settings.writer);
   const auto mounted = site.mounted_data();
@@ -122,6 +130,9 @@ void Target::store_backup(Site& site, BackupManifest manifest) {
       if (data->content == content) backup.slots[slot] = content;
   }
   world.note(text);
+  backup.summary.job = site.jobs.ids.back();
+  backup.summary.is_manual = world.random.chance(0.2);
+  if (drops_final_copy(previous.items, manifest)) backup.summary.final_backup = previous.id;
   for (Machine& machine : site.machines)
     for (auto& [name, data] : machine.data) data.awaits_backup &= !machine.is_up;
   site.decisions.clear();
@@ -130,12 +141,12 @@ void Target::store_backup(Site& site, BackupManifest manifest) {
 }
 
 Result<> Target::remove(const Site& site, const BackupRemoval& removal) {
-  TRY(const auto ids, select_for_removal(list(site.settings), removal));
-  delete_backups(site.settings.writer, ids);
+  TRY(const auto ids, select_for_removal(list(site), removal));
+  delete_backups(site, ids);
   return {};
 }
 
-void Target::delete_backups(const std::string& writer, const std::vector<std::string>& ids) {
+void Target::delete_backups(const Site& site, const std::vector<std::string>& ids) {
   ListedCopies deleted, remaining;
   backups_.remove_if([&](const StoredBackup& backup) {
     const bool is_deleted = std::ranges::count(ids, backup.summary.id) > 0;
@@ -143,9 +154,11 @@ void Target::delete_backups(const std::string& writer, const std::vector<std::st
     return is_deleted;
   });
   std::map<std::string, std::vector<ResticSnapshot>> repositories;
-  for (const auto& [id, copy] : copies_) repositories[copy.repository].push_back({id, copy.writer});
+  for (const auto& [id, copy] : copies_)
+    repositories[copy.repository].push_back({id, copy.writer, copy.time});
   for (const auto& [name, snapshots] : repositories)
-    for (const std::string& id : select_unneeded_copies(name, snapshots, deleted, remaining, writer))
+    for (const std::string& id : select_unneeded_copies(name, snapshots, deleted, remaining,
+                                                        site.settings.writer, site.jobs, site.world->clock()))
       copies_.erase(id);
 }
 

@@ -18,7 +18,7 @@ class Target {
   bool back_up(Site& site);
   // Does what `backup rm` does.
   Result<> remove(const Site& site, const BackupRemoval& removal);
-  std::vector<BackupSummary> list(const BackupSettings& settings) const;
+  std::vector<BackupSummary> list(const Site& site) const;
   // Returns null if the site has none.
   const StoredBackup* newest(const Site& site) const;
   // Returns null if the site has fewer than two.
@@ -36,12 +36,13 @@ class Target {
   struct Copy {
     std::string repository, writer;
     Content content;
+    WallTime time;
   };
   bool upload(Site& site, BackupPlan& plan, size_t index);
   void compare_contents(Site& site, const BackupManifest& previous, BackupManifest& manifest) const;
   void check_reports(Site& site, const BackupManifest& manifest) const;
-  void store_backup(Site& site, BackupManifest manifest);
-  void delete_backups(const std::string& writer, const std::vector<std::string>& ids);
+  void store_backup(Site& site, const BackupManifest& previous, BackupManifest manifest);
+  void delete_backups(const Site& site, const std::vector<std::string>& ids);
 
   std::list<StoredBackup> backups_;
   std::map<std::string, Copy> copies_;  // by snapshot ID
