@@ -279,7 +279,8 @@ class Years {
 
   // Someone copies all machines for a test of an upgrade, and both go on with their backups.
   void start_clone() {
-    if (copy_) return;
+    // With `last:1`, the first to back up expires the common backup before it can know of the other.
+    if (copy_ || site_.settings.keep == "last:1") return;
     world_.note("the machines are cloned");
     target_.capacity = SIZE_MAX;
     live(site_);
