@@ -133,8 +133,8 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
     co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
   if (request.operation == "compare" && request.transfers.size() == 1) {
     Repository repository(engine_.restic, request.access(request.transfers.front()), std::move(cancel));
-    CO_TRY(const bool has_data,
-           co_await has_data_of_copy(engine_, request.transfers.front().item, repository));
+    CO_TRY(const bool has_data, co_await has_data_of_copy(engine_, request.transfers.front().item,
+                                                          ContentComparison::Origin::kOther, repository));
     co_return co_await send_reply({.has_kept_original = has_data});
   }
   if (request.operation == project_restore::kSurvey)

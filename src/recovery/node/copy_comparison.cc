@@ -4,7 +4,6 @@
 
 #include "base/json_path.h"
 #include "recovery/node/inventory.h"
-#include "recovery/state/content_comparison.h"
 
 namespace panal {
 namespace {
@@ -94,16 +93,18 @@ Task<Result<>> sample_copy(Repository& repository, BackupItem item, ContentCompa
 
 }  // namespace
 
-Task<Result<bool>> has_data_of_copy(const BackupEngine& engine, BackupItem item, Repository& repository) {
+Task<Result<bool>> has_data_of_copy(const BackupEngine& engine, BackupItem item,
+                                    ContentComparison::Origin origin, Repository& repository) {
   CO_TRY(const FoundData found, co_await find_data(engine, item));
   CO_TRYV(co_await repository.find({item.copy.snapshot}));
   // The thread that reads a share may outlive this coroutine.
   const auto comparison = std::make_shared<ContentComparison>();
   CO_TRYV(co_await list_copy(repository, item.copy.snapshot, *comparison));
   CO_TRYV(co_await sample_copy(repository, item, *comparison));
-  const auto compare = [&engine, comparison, root = found.path.real_path](HostFiles&) -> Result<bool> {
+  const auto compare = [&engine, comparison, origin,
+                        root = found.path.real_path](HostFiles&) -> Result<bool> {
     TRYV(engine.read_tree(root, *comparison));
-    return !comparison->is_data_gone();
+    return !comparison->is_data_gone(origin);
   };
   co_return co_await engine.restic.shares.access_all({UserPath::tree(found.path.real_path)}, compare);
 }

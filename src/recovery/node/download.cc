@@ -133,7 +133,7 @@ static Task<Result<bool>> has_original_data(const BackupEngine& engine, BackupIt
 static Task<Result<>> check_original_is_whole(const BackupEngine& engine, BackupItem item,
                                               Repository& repository) {
   if (item.is_file || !item.has_data()) co_return Result<>{};
-  const auto is_whole = co_await has_data_of_copy(engine, item, repository);
+  const auto is_whole = co_await has_data_of_copy(engine, item, ContentComparison::Origin::kSame, repository);
   if (!is_whole && is_whole.error().code != Code::kTooLarge) co_return fail(is_whole.error());
   if (is_whole.value_or(false)) co_return Result<>{};
   co_return fail(Code::kConflict, fmt::format("the node still has it, but {}: \"panal backup restore "

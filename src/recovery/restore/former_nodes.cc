@@ -22,9 +22,7 @@ bool FormerNodes::has_survived(const std::string& id) const {
 }
 
 bool FormerNodes::has_newer_data(const BackupItem& item) const {
-  if (!has_survived(item.node_id)) return false;
-  const NodeInventory::Entry* present = find_original(item.node_id, item);
-  return item.is_uncovered || (present && !(item.has_data() && item.was_copied_from(present->item.origin)));
+  return has_survived(item.node_id) && (item.is_uncovered || find_original(item.node_id, item));
 }
 
 bool FormerNodes::is_usable(const Node& node) const {

@@ -17,8 +17,7 @@ class FormerNodes {
   bool keeps_data(const std::string& id) const {
     return !is_rollback_ || (nodes_.contains(id) && nodes_.at(id)->is_awaited);
   }
-  // Whether the item's awaited machine is back with data that the copy cannot be compared with, because the
-  // backup does not cover it, or because it was created since.
+  // Whether the item's awaited machine is back with its data, which the user has preferred to the copy.
   bool has_newer_data(const BackupItem& item) const;
   // Returns why the node's data must wait for it, or an empty string.
   std::string explain_wait(const std::string& id) const;

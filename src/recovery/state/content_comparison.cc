@@ -133,7 +133,7 @@ double ContentComparison::share_found(const CopiedEntry& file) const {
   return static_cast<double>(std::ranges::count_if(fragments, is_found)) / file.fragment_count;
 }
 
-bool ContentComparison::is_data_gone() const {
+bool ContentComparison::is_data_gone(Origin origin) const {
   struct Amount {
     int64_t count = 0, bytes = 0, largest_bytes = 0;
     void add(const Amount& other) {
@@ -146,7 +146,9 @@ bool ContentComparison::is_data_gone() const {
   for (const CopiedEntry& file : copied_) {
     if (file.size_bytes == 0) continue;
     const Amount amount{1, file.size_bytes, file.size_bytes};
-    const double share = share_found(file);
+    const bool is_rewritten =
+        origin == Origin::kSame && file.fate == Fate::kSearched && file.size_bytes < kSignificantFileBytes;
+    const double share = is_rewritten ? 1 : share_found(file);
     all.add(amount);
     if (share < 0.5) (file.fate == Fate::kMissing ? missing[file.directory] : lost).add(amount);
     if (file.fate == Fate::kMissing && file.size_bytes >= kSignificantFileBytes && share >= kTraceShare)

@@ -37,7 +37,9 @@ class ContentComparison : public TreeVisitor {
   bool visit(const TreeEntry& entry) override;
   bool read(std::string_view data) override;
 
-  bool is_data_gone() const;
+  // In the directory that was copied, its application may have rewritten a small file entirely.
+  enum class Origin { kSame, kOther };
+  bool is_data_gone(Origin origin) const;
 
  private:
   static constexpr size_t kFragmentsPerFile = 64;

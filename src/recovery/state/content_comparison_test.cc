@@ -22,7 +22,8 @@ std::string rows(int first, int count, std::string_view separator = "\n") {
   return text;
 }
 
-bool is_gone(const DatedFiles& copy, const DatedFiles& present) {
+bool is_gone(const DatedFiles& copy, const DatedFiles& present,
+             ContentComparison::Origin origin = ContentComparison::Origin::kOther) {
   const auto entry_of = [](const std::string& path, const DatedFile& file) {
     return TreeEntry{path, false, std::ssize(file.content), WallTime(std::chrono::days(file.day))};
   };
@@ -35,7 +36,7 @@ bool is_gone(const DatedFiles& copy, const DatedFiles& present) {
   }
   for (const auto& [path, file] : present)
     if (comparison.visit(entry_of(path, file))) comparison.read(file.content);
-  return comparison.is_data_gone();
+  return comparison.is_data_gone(origin);
 }
 
 DatedFiles photos(int count, int day) {
@@ -71,6 +72,13 @@ TEST_CASE("content comparison: a database that has initialized itself is a loss,
                  {{"/catalog", {catalog, 11}}, {"/table", {rows(10'010, 100), 11}}, {"/pid", {"9", 11}}}));
   CHECK(is_gone({{"/db", {rows(0, 50)}}}, {{"/db", {rows(100, 500), 11}}}));
   CHECK(!is_gone({{"/db", {rows(0, 50)}}}, {{"/db", {rows(0, 51), 11}}}));
+}
+
+TEST_CASE("content comparison: the same directory may rewrite a small file, but not lose it") {
+  const DatedFiles copy = {{"/state", {"monday"}}};
+  CHECK(is_gone(copy, {{"/state", {"tuesday", 11}}}));
+  CHECK(!is_gone(copy, {{"/state", {"tuesday", 11}}}, ContentComparison::Origin::kSame));
+  CHECK(is_gone(copy, {{"/other", {"tuesday", 11}}}, ContentComparison::Origin::kSame));
 }
 
 TEST_CASE("content comparison: a store may compact its files") {
