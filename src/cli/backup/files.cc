@@ -1,5 +1,7 @@
 #include "cli/backup/files.h"
 
+#include <algorithm>
+
 #include "cli/backup/selection.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
@@ -50,8 +52,11 @@ Result<int> list_backup_files(Session& session) {
   for (const std::string& error : list.errors)
     print_error("Not searched: " + escape_control_characters(error));
   if (!rows.empty() && !args.positional.empty() && !args.has("format") && !args.get_bool("quiet"))
-    print_error(
-        "To get one back, run: panal backup restore --at BACKUP --volume VOLUME --path PATH --in-place");
+    print_error(std::ranges::all_of(list.files, [](const BackedUpFile& file) { return file.path.empty(); })
+                    ? "To get a mounted file back, stop its containers, and run: panal backup restore --at "
+                      "BACKUP --volume VOLUME"
+                    : "To get one back, run: panal backup restore --at BACKUP --volume VOLUME --path PATH "
+                      "--in-place");
   return list.errors.empty() ? 0 : 1;
 }
 

@@ -94,7 +94,8 @@ static Problem describe_vanished(const BackupItem& item, WallTime now) {
       fmt::format("The {} on {} {}. The backups keep its last copy, which is from {}.", item.description(),
                   item.node, describe(item.loss), describe_age(item.copy.time, now)),
       fmt::format("{} If you no longer need that data, run `panal backup forget {}`.",
-                  item.loss == DataLoss::kUnmounted ? "Mount it again and back up, or else restore it."
+                  item.loss == DataLoss::kUnmounted ? "Mount it again and back up, or else restore it, "
+                                                      "unless it was only written while a disk was absent."
                                                     : "Restore it, unless you have replaced it on purpose.",
                   item.id),
       {item.loss == DataLoss::kUnmounted ? "panal backup now" : "panal backup restore --volume " + item.id});

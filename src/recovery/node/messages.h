@@ -43,8 +43,7 @@ struct NodeRequest {
   std::string file_path, file_destination;
   // The operations of project_steps.h. The stamp ends the names of the data that is set aside.
   std::string project, stamp;
-  std::vector<std::string> mounted_paths;  // of the release; those below a bind mount stay in place
-  std::string saved_as;                    // as the exchange has reported it
+  std::string saved_as;  // as the exchange has reported it
 
   RepositoryAccess access(const Transfer& transfer) const {
     return {target, transfer.item.repository, transfer.password, writer};
@@ -68,6 +67,9 @@ struct NodeReply {
   std::string placed_at;                               // file: its host path, unless it has returned in place
   // The volumes and host paths that the containers outside a project mount, and the running ones among those.
   std::vector<std::string> shared_mounts, busy_mounts;
+  std::map<std::string, std::string>
+      writers;             // those running containers, by the real paths that they can write to
+  bool was_empty = false;  // `saved_as` has no files.
 };
 // Makes a text from a node fit for the swarm's state.
 inline std::string limit_node_text(const std::string& text) {
@@ -107,7 +109,6 @@ void fields(A& a, NodeRequest& r) {
   a.opt("FileDestination", r.file_destination);
   a.opt("Project", r.project);
   a.opt("Stamp", r.stamp);
-  a.opt("MountedPaths", r.mounted_paths);
   a.opt("SavedAs", r.saved_as);
 }
 template <class A>
@@ -128,6 +129,8 @@ void fields(A& a, NodeReply& r) {
   a.opt("PlacedAt", r.placed_at);
   a.opt("SharedMounts", r.shared_mounts);
   a.opt("BusyMounts", r.busy_mounts);
+  a.opt("Writers", r.writers);
+  a.opt("WasEmpty", r.was_empty);
 }
 
 }  // namespace panal

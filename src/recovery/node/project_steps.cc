@@ -21,7 +21,7 @@ namespace {
 
 // For each cluster volume: the stamp of its last restore, and the time at which that began on this node.
 constexpr const char* kExchangeRow = "project-restore";
-constexpr Duration kHealthTimeout = 2min;
+constexpr Duration kHealthTimeout = 2min, kResolveTimeout = 2s;
 
 bool is_in_project(const Container& container, const std::string& project) {
   const char* label = container.managed_by_swarm ? kStackLabel.c_str() : "com.docker.compose.project";
@@ -81,6 +81,20 @@ Task<Result<>> obtain_images(const BackupEngine& engine, const NodeRequest& requ
           !obtained && is_running(saved.record.state.phase))
         co_return obtained;
   co_return Result<>{};
+}
+
+// A prune may have taken those whose containers the restore has removed.
+Result<> check_volumes_exist(const BackupEngine& engine, const NodeRequest& request) {
+  TRY(const StandaloneState state, decode_records(request.containers));
+  for (const StandaloneContainer& saved : state.containers)
+    for (const MountPoint& mount : saved.record.mounts)
+      if (mount.type == "volume" && !engine.volumes.find(mount.name))
+        return fail(
+            Code::kNotFound,
+            fmt::format(
+                "the volume at {} of container {} was removed: restore the project from a backup instead",
+                mount.destination, clean_path(saved.record.name)));
+  return {};
 }
 
 // Each container stops before those that it depends on.
@@ -159,6 +173,13 @@ Task<Result<>> start_containers(const BackupEngine& engine, NodeRequest request,
           fmt::format("container {} has not started: {}", saved.record.name, started.error().message));
   }
   reply.error = join(errors, "; ");
+  for (const StandaloneContainer& saved : state.containers)
+    if (const auto tagged = engine.images.catalog().resolve_content(saved.record.image_ref);
+        tagged && tagged->id() != saved.record.image_id)
+      reply.notes.push_back(
+          fmt::format("{0} names another image than the restored one, and \"compose up\" would start that: "
+                      "\"panal tag {1} {0}\" prevents it until the next pull or build",
+                      saved.record.image_ref, saved.record.image_id));
   co_return Result<>{};
 }
 
@@ -242,6 +263,10 @@ Task<Result<NodeReply>> take_item_step(const BackupEngine& engine, const NodeReq
     CO_TRYV(co_await (step == kExchangeData ? replacement.exchange(request.nested_paths, reply)
                                             : replacement.revert(request.nested_paths, reply)));
     reply.origin = (co_await find_data(engine, item)).value_or(FoundData{}).origin;
+    const BackupItem previous{
+        .kind = reply.saved_as.starts_with('/') ? BackupKind::kBind : BackupKind::kLocalVolume,
+        .name = reply.saved_as};
+    reply.was_empty = (co_await find_data(engine, previous)).value_or(FoundData{}).path.is_empty;
   } else if (step == kRemoveStagedData) {
     co_await replacement.remove_staged();
   } else if (step != kCheckPreviousData) {
@@ -277,15 +302,24 @@ Task<NodeReply> survey_node(const BackupEngine& engine, std::string project) {
   reply.inventory.containers = own.value_or("");
   if (!own || records.omitted_count > 0)
     reply.error = "it has too many containers to record them: remove some";
+  std::map<std::string, std::string> writers;
   for (const auto& [id, live] : engine.containers.all()) {
     if (is_in_project(live->record, project)) continue;
     for (const MountPoint& mount : live->record.mounts) {
       const std::string name = mount.type == "bind" ? mounted_path(mount) : mount.name;
       // A task that has ended is only history.
       if (!live->record.managed_by_swarm) reply.shared_mounts.push_back(name);
-      if (is_running(live->record.state.phase)) reply.busy_mounts.push_back(name);
+      if (!is_running(live->record.state.phase)) continue;
+      reply.busy_mounts.push_back(name);
+      if (const std::string path = host_path_of(mount, engine.volumes);
+          mount.rw && !path.empty() && is_workload(live->record))
+        writers[path] = clean_path(live->record.name);
     }
   }
+  const auto resolve = [](HostFiles& files, const std::string& path) { return files.real_path(path); };
+  for (const auto& [path, container] : writers)
+    reply.writers[(co_await engine.restic.shares.access(UserPath(path), resolve, kResolveTimeout))
+                      .value_or(path)] = container;
   co_return reply;
 }
 
@@ -294,6 +328,8 @@ Task<Result<NodeReply>> take_node_step(const BackupEngine& engine, const NodeReq
   NodeReply reply;
   if (request.operation == kObtainImages) {
     CO_TRYV(co_await obtain_images(engine, request, std::move(cancel)));
+  } else if (request.operation == kCheckVolumes) {
+    CO_TRYV(check_volumes_exist(engine, request));
   } else if (request.operation == kStopContainers) {
     CO_TRYV(co_await stop_containers(engine, request.project));
   } else if (request.operation == kRemoveOtherContainers) {

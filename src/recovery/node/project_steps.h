@@ -9,6 +9,7 @@ namespace panal::project_restore {
 inline constexpr const char* kSurvey = "project-survey";
 // These take the release's records. The first one may also get the copies of their images.
 inline constexpr const char* kObtainImages = "project-images";
+inline constexpr const char* kCheckVolumes = "project-volumes";
 inline constexpr const char* kStopContainers = "project-stop";
 inline constexpr const char* kRemoveOtherContainers = "project-remove";
 inline constexpr const char* kStartContainers = "project-start";

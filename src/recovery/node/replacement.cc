@@ -127,11 +127,12 @@ Task<Result<bool>> DataReplacement::has_previous_data() const {
 static Result<std::set<std::string>> list_known_paths(const BackupEngine& engine,
                                                       const NodeRequest& request) {
   std::set<std::string> paths = {request.target.url};
+  // The plan of a project's restore has decided what stays.
+  if (!request.project.empty()) return paths;
   TRY(const Ledger ledger, read_ledger(engine.db));
   for (const auto& [name, row] : ledger) paths.insert(name);
   for (const auto& [id, live] : engine.containers.all())
     for (const MountPoint& mount : live->record.mounts) paths.insert(host_path_of(mount, engine.volumes));
-  paths.insert(request.mounted_paths.begin(), request.mounted_paths.end());
   return paths;
 }
 
@@ -212,7 +213,7 @@ Task<Result<>> DataReplacement::stage(Repository& repository, NodeReply& reply) 
   CO_TRY(const bool is_staged, co_await has_path(staged_path()));
   if (is_staged) co_return Result<>{};
   // A container that mounts a directory above could swap the staged one for a link.
-  if (!is_volume()) repository.refuse_linked_destinations();
+  repository.refuses_linked_destinations = !is_volume();
   if (item_.is_file) co_return co_await repository.extract_file(item_.copy.snapshot, staged);
 
   co_await remove_partial();

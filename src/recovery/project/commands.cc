@@ -25,7 +25,9 @@ Result<Status> describe(const State& state) {
                 .blocker = state.blocker};
   for (const PlacedItem& placed : state.items)
     status.items.push_back({placed.item.name, placed.node, placed.item.copy.time,
-                            state.position.is_undo ? placed.reverted_as : placed.saved_as});
+                            state.position.is_undo ? placed.reverted_as
+                            : placed.was_empty     ? ""
+                                                   : placed.saved_as});
   TRY(const auto containers, decode_containers(state.goal()));
   for (const auto& [node_id, records] : containers)
     for (const StandaloneContainer& saved : records.containers)

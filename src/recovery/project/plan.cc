@@ -1,4 +1,5 @@
 #include "recovery/project/plan.h"
+#include "recovery/node/mount_labels.h"
 
 #include <fmt/core.h>
 
@@ -11,6 +12,7 @@
 #include "recovery/restore/item_selection.h"
 #include "recovery/restore/overlaps.h"
 #include "recovery/state/item_users.h"
+#include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
 
 namespace panal::project_restore {
@@ -23,6 +25,10 @@ bool has_name(const std::vector<std::string>& names, const std::string& name) {
 }
 
 std::string format_time(WallTime time) { return rfc3339(std::chrono::floor<std::chrono::seconds>(time)); }
+
+std::string resolve(const BackupItem& item) {
+  return item.real_path.empty() ? item.host_path() : item.real_path;
+}
 
 class Planner {
  public:
@@ -46,8 +52,8 @@ class Planner {
         if (!used_names_.contains(name))
           return fail(Code::kNotFound,
                       fmt::format("project {} has no item {} in backup {}", project_, name, manifest_.id));
-    keep_nested_items();
     add_release_notes();
+    keep_nested_items();
     return std::move(state_);
   }
 
@@ -68,7 +74,8 @@ class Planner {
     if (found.size() != 1)
       return fail(Code::kConflict,
                   fmt::format("a part of the project was on {0}, which is gone: run \"panal backup "
-                              "restore --node {0} --to-node NODE\"",
+                              "restore --node {0} --to-node NODE\"; after that, restore the items of an "
+                              "earlier backup with --volume and --to-node",
                               name));
     return check_responds(found.front());
   }
@@ -94,10 +101,16 @@ class Planner {
       for (StandaloneContainer& container : saved.containers)
         if (container.record.desired_state == DesiredState::kStopped)
           container.record.state.phase = Phase::kRunning;
+    // A container that has failed by itself, as on a dead disk, is meant to run.
+    for (StandaloneContainer& container : saved.containers)
+      if (container.record.desired_state != DesiredState::kStopped && container.record.state.exit_code != 0)
+        container.record.state.phase = Phase::kRunning;
     release_.containers[id] = encode_json(saved);
     TRY(mounts_[node.id], list_container_mounts(release_, id));
     const std::string& present = input_.nodes.at(id).survey->inventory.containers;
     for (const StandaloneContainer& container : saved.containers) {
+      project_directories_.insert(
+          label_value(container.record.config.labels, "com.docker.compose.project.working_dir"));
       for (const StandaloneImage& image : container.images)
         images_.insert({node.id, image.has_reference ? image.reference : image.id});
       if (container.lacks_setup_files && !present.contains(container.record.id))
@@ -164,8 +177,9 @@ class Planner {
   }
 
   void note_if_uncovered(const std::string& name) {
-    if (covered_names_.insert(name).second && !name.ends_with(".sock"))
-      note("{} is not in the backup, and keeps its present data", name);
+    if (!covered_names_.insert(name).second || name.ends_with(".sock")) return;
+    note("{} is not in the backup, and keeps its present data", name);
+    staying_paths_.insert(name);
   }
 
   template <class... Args>
@@ -199,6 +213,35 @@ class Planner {
     return has_name(survey.shared_mounts, item.name) || has_name(survey.busy_mounts, item.name) ||
            (input_.store && !std::ranges::all_of(services_needing(*input_.store, item),
                                                  [this](auto* service) { return is_own(service); }));
+  }
+
+  // Such a host path has someone else's files, unless it is in the project's directory.
+  bool is_only_read(const BackupItem& item) const {
+    if (item.kind != BackupKind::kBind) return false;
+    const auto contains_item = [&item](const std::string& dir) {
+      return dir.starts_with('/') && is_within(item.name, dir);
+    };
+    const auto writes = [&](const Mount& mount) {
+      return !mount.read_only && mount.type == "bind" && contains_item(clean_absolute_path(mount.source));
+    };
+    for (const RecordedSpec& recorded : release_.services)
+      if (std::ranges::any_of(recorded.spec.task.container.mounts, writes)) return false;
+    for (const auto& [node_id, mounts] : mounts_)
+      for (const auto& [name, is_writable] : mounts)
+        if (is_writable && contains_item(name)) return false;
+    return std::ranges::none_of(project_directories_, contains_item);
+  }
+
+  // A task that ran elsewhere would start the earlier release on later data.
+  Result<> check_can_run_services(const BackupItem& item, const std::string& node_id) const {
+    if (!input_.backup || !input_.store || !item.is_per_node()) return {};
+    const Node& node = *input_.store->node(node_id);
+    for (const Service* service : services_needing(*input_.backup, item))
+      if (is_own(service) && (!is_schedulable(node) || !satisfies_placement(service->spec.task, node)))
+        return fail(Code::kConflict, fmt::format("the {} returns to {}, which cannot run service {}: make "
+                                                 "that node active, and check the service's constraints",
+                                                 item.description(), display_name(node), service->spec.name));
+    return {};
   }
 
   bool is_named(const std::vector<std::string>& names, const BackupItem& item) {
@@ -262,13 +305,28 @@ class Planner {
       is_included |= is_named(input_.request.included, *copy);
       is_excluded |= is_named(input_.request.excluded, *copy);
     }
-    if (is_excluded) return {};
-    TRY(const std::string node_id, find_destination(first));
-    const PresentNode& node = input_.nodes.at(node_id);
-    if (!is_included && is_shared(first, *node.survey)) {
-      note("{0} keeps its present data, because others use it; --include {0} restores it", first.name);
+    if (is_excluded) {
+      staying_paths_.insert(resolve(first));
       return {};
     }
+    TRY(const std::string node_id, find_destination(first));
+    const PresentNode& node = input_.nodes.at(node_id);
+    const bool is_lost = std::ranges::any_of(copies, &BackupItem::is_lost);
+    const char* reason = is_shared(first, *node.survey)    ? "others use it"
+                         : !is_lost && is_only_read(first) ? "the project only reads it"
+                                                           : nullptr;
+    if (reason && !is_included) {
+      note("{0} keeps its present data, because {1}; --include {0} restores it", first.name, reason);
+      staying_paths_.insert(resolve(first));
+      return {};
+    }
+    TRYV(check_can_run_services(first, node_id));
+    for (const auto& [path, container] : node.survey->writers)
+      if (!is_included && !resolve(first).empty() && is_within(resolve(first), path))
+        return fail(
+            Code::kConflict,
+            fmt::format("container {} can write to {} on {}: stop it, or accept that with --include {}",
+                        container, first.name, node.name, first.name));
     if (has_name(node.survey->busy_mounts, first.name))
       return fail(Code::kConflict, fmt::format("a container outside the project is using {} on {}: stop it",
                                                first.name, node.name));
@@ -287,21 +345,33 @@ class Planner {
     return {};
   }
 
-  // Two paths may lead to one directory, and one item may be below another.
+  // Two paths may lead to one directory. One that is below a restored directory returns with that, unless it
+  // is restored by itself, a note says that it stays, or others use it.
   void keep_nested_items() {
-    const auto resolve = [](const BackupItem& item) {
-      return item.real_path.empty() ? item.host_path() : item.real_path;
-    };
     std::set<std::pair<std::string, std::string>> seen;
     std::erase_if(state_.items, [&](const PlacedItem& placed) {
       return !placed.item.host_path().empty() && !seen.insert({placed.node_id, resolve(placed.item)}).second;
     });
     for (PlacedItem& outer : state_.items) {
-      const std::string prefix = resolve(outer.item) + "/";
-      for (const BackupItem& inner : manifest_.items)
-        if (prefix != "/" && inner.node_id == outer.item.node_id && resolve(inner).starts_with(prefix) &&
-            (!inner.has_vanished() || covered_names_.contains(inner.name)))
-          outer.kept_paths.push_back(resolve(inner).substr(prefix.size()));
+      const NodeReply& survey = *input_.nodes.at(outer.node_id).survey;
+      // Returns whether it has added the path.
+      const auto keep = [&outer](const std::string& path) {
+        for (const std::string& root : {resolve(outer.item), outer.item.host_path()})
+          if (!root.empty() && path.starts_with(root + "/") &&
+              !has_name(outer.kept_paths, path.substr(root.size() + 1))) {
+            outer.kept_paths.push_back(path.substr(root.size() + 1));
+            return true;
+          }
+        return false;
+      };
+      for (const auto& [node_id, path] : seen)
+        if (node_id == outer.node_id) keep(path);
+      for (const std::string& path : staying_paths_) keep(path);
+      std::vector<std::string> others = survey.shared_mounts;
+      others.insert(others.end(), survey.busy_mounts.begin(), survey.busy_mounts.end());
+      for (const auto& [path, container] : survey.writers) others.push_back(path);
+      for (const std::string& path : others)
+        if (keep(path)) note("{} keeps its present data, because others use it", path);
     }
   }
 
@@ -313,7 +383,8 @@ class Planner {
   // By the ID of the node in the backup.
   std::map<std::string, std::map<std::string, bool>> mounts_;
   std::set<std::pair<std::string, std::string>> images_;
-  std::set<std::string> used_names_, covered_names_;
+  std::set<std::string> used_names_, covered_names_, staying_paths_;
+  std::set<std::string> project_directories_;
   std::vector<std::string> incomplete_containers_;
 };
 

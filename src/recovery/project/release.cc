@@ -11,6 +11,7 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/held_tasks.h"
 #include "swarm/spec/label_scope.h"
+#include "swarm/spec/local_volumes.h"
 #include "swarm/stacks/restore.h"
 #include "swarm/stacks/steps.h"
 
@@ -153,6 +154,21 @@ RestoreHolds steer_tasks(const State& state) {
           std::ranges::count(state.goal().services, owner.service,
                              [](const auto& other) { return other.spec.name; }) > 0)
         holds[task_hold_key(owner.service, owner.slot)] = {placed.node_id};
+  return holds;
+}
+
+RestoreHolds find_slot_nodes(const Store& store, const std::string& project) {
+  std::vector<const ClusterTask*> tasks;
+  for (const std::string& service_id : store.indexes.services_by_stack(project))
+    for (const std::string& id : store.indexes.tasks_by_service(service_id)) tasks.push_back(store.task(id));
+  std::ranges::sort(tasks, {}, [](const ClusterTask* task) { return task->meta.created; });
+  const auto is_writable_bind = [](const Mount& mount) { return mount.type == "bind" && !mount.read_only; };
+  RestoreHolds holds;
+  for (const ClusterTask* task : tasks)
+    if (task->slot != 0 && store.node(task->node_id) &&
+        (!local_volume_names(store, *task).empty() ||
+         std::ranges::any_of(task->spec.container.mounts, is_writable_bind)))
+      holds[task_hold_key(task->service_name, task->slot)] = {task->node_id};
   return holds;
 }
 

@@ -26,6 +26,8 @@ Result<> check_release(const control::Context& context, const std::string& proje
 RestoreHolds hold_all_tasks(const Store& store, const State& state);
 // Returns those that send each slot to the node that has its data.
 RestoreHolds steer_tasks(const State& state);
+// Returns ProjectRelease::slot_nodes.
+RestoreHolds find_slot_nodes(const Store& store, const std::string& project);
 // Stops the project's tasks that have reached the state `first`. The orchestrator replaces them.
 Command stop_tasks(const Store& store, const std::string& project, TaskState first, WallTime now);
 bool has_stopping_task(const Store& store, const std::string& project);

@@ -18,14 +18,15 @@ struct ProjectRelease {
   // What the services and the containers refer to.
   std::vector<ClusterNetwork> networks;
   std::vector<SecretObject> secrets, configs;
-  ProjectStart at_home;  // It is set if a release of `panal deploy` describes the containers.
+  ProjectStart at_home;     // It is set if a release of `panal deploy` describes the containers.
+  RestoreHolds slot_nodes;  // They send each slot with local data to the node on which it has last run.
 };
 
 struct PlacedItem {
   BackupItem item;
   std::string node_id, node;
   std::vector<std::string> kept_paths;
-  bool is_replaced = false;
+  bool is_replaced = false, was_empty = false;
   std::string saved_as, reverted_as;  // what has the data from before the restore, and from before its undo
   DataOrigin origin, saved_origin;
 };
@@ -64,6 +65,7 @@ void fields(A& a, ProjectRelease& r) {
   a.opt("Secrets", r.secrets);
   a.opt("Configs", r.configs);
   a("AtHome", r.at_home);
+  a.opt("SlotNodes", r.slot_nodes);
 }
 template <class A>
 void fields(A& a, PlacedItem& i) {
@@ -72,6 +74,7 @@ void fields(A& a, PlacedItem& i) {
   a("Node", i.node);
   a.opt("KeptPaths", i.kept_paths);
   a.opt("Replaced", i.is_replaced);
+  a.opt("WasEmpty", i.was_empty);
   a.opt("SavedAs", i.saved_as);
   a.opt("RevertedAs", i.reverted_as);
   a.opt("Origin", i.origin);

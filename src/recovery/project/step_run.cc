@@ -11,6 +11,7 @@
 #include "recovery/restore/node_calls.h"
 #include "recovery/restore/succession.h"
 #include "store/stack_recorder.h"
+#include "swarm/scheduler/scheduler.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/rollback.h"
 #include "swarm/volumes/mounts.h"
@@ -37,7 +38,7 @@ class StepRun {
   Task<Result<>> prepare() {
     for (const auto& [node_id, records] : state_.goal().containers)
       CO_TRYV(co_await ask_for_containers(kObtainImages, node_id));
-    if (!is_undo_) CO_TRYV(co_await obtain_service_images());
+    CO_TRYV(co_await (is_undo_ ? check_previous_places() : obtain_service_images()));
     CO_TRYV(co_await ask_for_items(is_undo_ ? kCheckPreviousData : kStageData));
     // The download may have taken hours.
     CO_TRY(const PresentNodes nodes, co_await survey_nodes(context_, project_, cancel_));
@@ -170,12 +171,6 @@ class StepRun {
                         .is_manual = true,
                         .replaces_data = !is_undo_ || placed.is_replaced,
                         .saved_as = placed.saved_as};
-    for (const auto& [name, is_writable] :
-         list_container_mounts(state_.restored, placed.node_id).value_or(std::map<std::string, bool>()))
-      request.mounted_paths.push_back(name);
-    for (const RecordedSpec& recorded : state_.restored.services)
-      for (const Mount& mount : recorded.spec.task.container.mounts)
-        request.mounted_paths.push_back(mount.source);
     co_return co_await ask(placed.node_id, std::move(request));
   }
 
@@ -190,6 +185,7 @@ class StepRun {
         placed.reverted_as = limit_node_text(reply->saved_as);
       if (step != kExchangeData) continue;
       placed.is_replaced = true;
+      placed.was_empty = reply->was_empty;
       placed.saved_as = limit_node_text(reply->saved_as);
       placed.origin = reply->origin;
       placed.saved_origin = reply->saved_origin;
@@ -197,6 +193,17 @@ class StepRun {
         return record_restored_volume(control.store, placed.item, placed.node_id, control.now);
       }));
     }
+    co_return Result<>{};
+  }
+
+  Task<Result<>> check_previous_places() {
+    for (const auto& [node_id, records] : state_.previous.containers)
+      CO_TRYV(co_await ask_for_containers(kCheckVolumes, node_id));
+    for (const auto& [key, node_ids] : state_.previous.slot_nodes)
+      if (const Node* node = manager_ ? manager_->store().node(node_ids.front()) : nullptr;
+          node && !is_schedulable(*node))
+        co_return fail(Code::kConflict, "node " + display_name(*node) +
+                                            " has data of the project, but takes no tasks: make it active");
     co_return Result<>{};
   }
 
@@ -259,12 +266,14 @@ class StepRun {
     CO_TRYV(co_await propose([this](const control::Context& control) -> Result<Command> {
       return remove_outdated_tasks(control.store, project_, control.now);
     }));
-    const RestoreHolds steering = is_undo_ ? RestoreHolds{} : steer_tasks(state_);
+    const RestoreHolds steering = is_undo_ ? state_.previous.slot_nodes : steer_tasks(state_);
     CO_TRYV(co_await set_holds(steering));
-    if (!co_await wait_until([this] { return !has_unplaced_task(manager_->store(), project_); },
-                             kPlacementTimeout))
-      note("a task has found no node within a minute, and may start on one that lacks its data");
-    co_return co_await set_holds({});
+    const bool are_placed = co_await wait_until(
+        [this] { return !has_unplaced_task(manager_->store(), project_); }, kPlacementTimeout);
+    CO_TRYV(co_await set_holds({}));
+    if (are_placed) co_return Result<>{};
+    co_return fail(Code::kTimeout,
+                   "a task has found no node within a minute, and may start on one that lacks its data");
   }
 
   // It first records the release as a revision, and then returns to that. A rollback that went further back

@@ -44,6 +44,7 @@ Result<ProjectRelease> read_present_release(const Store* store, const PresentNod
   if (!store) return release;
   TRYV(stacks::check_stack_is_idle(*store, project));
   TRYV(add_swarm_part(*store, project, release));
+  release.slot_nodes = find_slot_nodes(*store, project);
   return release;
 }
 

@@ -36,7 +36,13 @@ Task<Result<SearchedCopies>> list_copies(BackupArchive& archive, const BackupSel
 
   SearchedCopies copies;
   for (size_t age = 0; age < ids.size(); ++age) {
-    CO_TRY(const BackupManifest manifest, co_await archive.read_manifest(ids[age]));
+    auto read = co_await archive.read_manifest(ids[age]);
+    if (!read) {
+      // An expiry may be running.
+      CO_TRY(const auto remaining, co_await archive.list());
+      if (std::ranges::count(remaining, ids[age], &BackupSummary::id) == 0) continue;
+    }
+    CO_TRY(const BackupManifest manifest, std::move(read));
     for (const BackupItem& item :
          selection.name.empty() ? manifest.items : find_named_items(manifest, selection.name, "")) {
       if (item.kind == BackupKind::kImage || !item.has_copy() ||

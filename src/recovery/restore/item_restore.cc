@@ -60,8 +60,16 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
     co_return fail(wrap(fmt::format("{}restore {} on {}", describe_progress(), items.front().name, node),
                         reply.error()));
 
-  if (!reply->damaged_files.empty())
+  if (!reply->damaged_files.empty()) {
     damage_.push_back(describe_damage(items.front().name, reply->damaged_files));
+    // New backups would otherwise go on using the damaged data. The monthly check follows after a failure.
+    (void)co_await context_.objects.edit<BackupSettings>([this](BackupSettings& settings) -> Result<> {
+      if (settings.target.url != archive_.target().url) return {};
+      settings.check_percent = 100;
+      ++settings.requested_check;
+      return {};
+    });
+  }
   for (const std::string& path : reply->kept_paths)
     if (std::ranges::count(nested, path) == 0)
       result.notes.push_back(fmt::format("{}/{} is another mount, and has stayed as it was",

@@ -150,7 +150,8 @@ bool ContentComparison::is_data_gone(Origin origin) const {
         origin == Origin::kSame && file.fate == Fate::kSearched && file.size_bytes < kSignificantFileBytes;
     const double share = is_rewritten ? 1 : share_found(file);
     all.add(amount);
-    if (share < 0.5) (file.fate == Fate::kMissing ? missing[file.directory] : lost).add(amount);
+    if (share < (has_kept_time_ || file.fate == Fate::kMissing ? 0.5 : 0.75))
+      (file.fate == Fate::kMissing ? missing[file.directory] : lost).add(amount);
     if (file.fate == Fate::kMissing && file.size_bytes >= kSignificantFileBytes && share >= kTraceShare)
       with_traces.insert(file.directory);
   }

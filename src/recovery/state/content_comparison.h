@@ -10,6 +10,7 @@
 // | Some have kept their times          | The lost files are 5% of all                           |
 //
 // The second row is strict because a database that initializes itself again writes mostly the same files.
+// There, a file that has kept its name must also have kept three quarters of its content.
 #pragma once
 #include <array>
 #include <optional>

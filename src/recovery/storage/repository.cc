@@ -260,7 +260,7 @@ Task<Result<std::string>> Repository::restore(ResticJob job) {
 }
 
 Task<Result<>> Repository::restore_and_sync(ResticJob job) {
-  job.refuses_linked_source = refuses_linked_destinations_;
+  job.refuses_linked_source = refuses_linked_destinations;
   job.args.insert(job.args.begin(), {"restore", "--quiet", "--no-lock"});
   job.args.emplace_back("--sparse");
   const auto run_restore = [&] {

@@ -73,8 +73,6 @@ class Repository {
                                      std::string host_name);
   Task<Result<BackupCopy>> add_stream(std::string file_name, Producer producer);
 
-  // Makes all further restores fail if their destination leads through a symbolic link.
-  void refuse_linked_destinations() { refuses_linked_destinations_ = true; }
   // Restores the snapshot of a directory into `dir`, and syncs it. It leaves the `excluded` paths alone,
   // which are literal and relative to `dir`.
   Task<Result<>> extract(std::string snapshot, std::string dir, std::vector<std::string> excluded = {});
@@ -96,6 +94,8 @@ class Repository {
   // Runs `restic restore` with the arguments of the job.
   Task<Result<>> restore_and_sync(ResticJob job);
 
+  bool refuses_linked_destinations = false;  // A restore then fails if that path has a symbolic link.
+
  private:
   std::string cache_dir() const { return host_.cache_dir + "/" + access_.name; }
   Result<ResticJob> complete(ResticJob job) const;
@@ -111,7 +111,6 @@ class Repository {
   const RepositoryAccess access_;
   const Cancel cancel_;
   std::string extract_warning_;
-  bool refuses_linked_destinations_ = false;
   std::string restic_errors_;  // the standard error of the last failed run_once()
 };
 

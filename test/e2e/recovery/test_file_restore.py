@@ -83,3 +83,4 @@ class FileRestoreTest(RecoveryCase):
         del sums[int(re.search(r"photo: (\d)", restored.err)[1]) - 1]
         self.assertEqual(self.shell("photos", "echo $(md5sum * | cut -c1-32)").split(), sums)
         self.assertEqual(self.shell(re.search(r"kept as (\S+)", restored.err)[1], "ls | wc -l"), "5")
+        self.wait(lambda: "backup-check" in self.problems(), "a check confirms the damage")

@@ -168,6 +168,72 @@ class ComposeTest(ProjectRestoreCase):
         self.assertEqual(self.problems(), {})
 
 
+class NeighborTest(ProjectRestoreCase):
+    long = True
+
+    def up(self, **services):
+        self.panal("compose", "-f", self.storage.write("shop/compose.yaml", compose_file(**services)), "up", "-d").check()
+
+    def test_it_replaces_all_of_the_project_and_nothing_of_others(self):
+        data, home = (self.storage.directory(name).directory for name in ("disk/data", "home"))
+        for name in ("shop", "disk/data/db"):
+            self.storage.directory(name)
+        self.storage.write("home/letter", "old")
+        self.panal("tag", "alpine", "shop").check()
+        app = {**self.app("v1", data + ":/data", home + ":/home:ro"), "image": "shop"}
+        app["command"] = ["sh", "-c", APP.replace("/db/", "/data/db/")]
+        self.up(app=app)
+        self.wait_starts("v1 on")
+        self.set_target(self.storage.directory())
+        self.build_image("shop", "v2")
+        self.up(app={**app, "environment": {"V": "v2"}}, sidecar=service(volumes=[data + "/db:/db:ro", "/scratch"]))
+        self.wait_starts("v1 on", "v2 on v1")
+        self.storage.write("home/letter", "new")
+
+        self.panal("run", "-d", "--name", "files", "-v", os.path.dirname(data) + ":/disk", "alpine", "sleep", "1000").check()
+        self.assertFails(self.restore("--yes"), "container files can write to " + data)
+        self.panal("rm", "-f", "files").check()
+        notes = self.restore("--yes").check().err
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.assertEqual(read(home + "/letter"), "new")
+        for text in (home + " keeps its present data, because the project only reads it", "shop names another image"):
+            self.assertIn(text, notes)
+
+        self.panal("volume", "prune", "-f").check()
+        self.assertFails(self.restore("--undo", "--yes"), "the volume at /scratch of container shop-sidecar-1 was removed")
+        self.assertEqual(list(runs(self.host)), ["shop-app-1"])
+
+
+class MovedTaskTest(ProjectRestoreCase):
+    long = True
+    managers, workers = 1, 1
+
+    def test_a_task_follows_the_restored_data_and_returns_with_the_undo(self):
+        def node():
+            self.cluster.wait_tasks("shop_app", 1)
+            return list(dict(self.cluster.containers("shop_app")))
+
+        def set_availability(name, availability):
+            self.panal("node", "update", "--availability", availability, name).check()
+        self.form_swarm(2)
+        self.cluster.host(2).load("alpine")
+        set_availability("node2", "pause")
+        stack = self.storage.write("stack.yaml", compose_file({"volumes": {"db": {}}}, app=service(volumes=["db:/db"])))
+        self.panal("stack", "deploy", "--detach=false", "-c", stack, "shop").check()
+        self.cluster.exec("shop_app", "sh", "-c", "echo old > /db/orders").check()
+        self.set_target(self.storage.directory())
+        set_availability("node2", "active")
+        set_availability("node1", "drain")
+        self.wait(lambda: node() == [2], "the task has moved")
+        self.cluster.exec("shop_app", "sh", "-c", "echo new > /db/orders").check()
+
+        self.assertFails(self.restore("--yes"), "node1, which cannot run service shop_app")
+        set_availability("node1", "active")
+        for flags, expected in (((), ([1], "old")), (("--undo",), ([2], "new"))):
+            self.restore("--yes", *flags).check()
+            self.assertEqual((node(), self.cluster.exec("shop_app", "cat", "/db/orders").line), expected)
+
+
 class SwarmTest(ProjectRestoreCase):
     managers, workers = 1, 1
 
