@@ -12,6 +12,7 @@
 #include "recovery/restore/succession.h"
 #include "store/stack_recorder.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/held_tasks.h"
 #include "swarm/stacks/deployment.h"
 #include "swarm/stacks/rollback.h"
 #include "swarm/volumes/mounts.h"
@@ -262,7 +263,23 @@ class StepRun {
     co_return fail(Code::kTimeout, "the project's tasks have not stopped within ten minutes");
   }
 
+  // A single replica waits for the node that has last had its volume, which the restore may have changed.
+  Task<Result<>> record_previous_volumes() {
+    for (const PlacedItem& placed : state_.items)
+      for (const BackupOwner& owner : placed.item.owners) {
+        const auto slot = state_.previous.slot_nodes.find(task_hold_key(owner.service, /*slot=*/1));
+        if (slot == state_.previous.slot_nodes.end()) continue;
+        BackupItem item = placed.item;
+        item.owners = {owner};
+        CO_TRYV(co_await propose([&](const control::Context& control) -> Result<Command> {
+          return record_restored_volume(control.store, item, slot->second.front(), control.now);
+        }));
+      }
+    co_return Result<>{};
+  }
+
   Task<Result<>> release_tasks() {
+    if (is_undo_) CO_TRYV(co_await record_previous_volumes());
     CO_TRYV(co_await propose([this](const control::Context& control) -> Result<Command> {
       return remove_outdated_tasks(control.store, project_, control.now);
     }));
