@@ -12,7 +12,7 @@ ItemPlace place_of(const BackupItem& item) {
 
 namespace {
 
-// Tells the records what restores have done, so that the next backup does not take it for a loss.
+// Updates the records after restores, so that the next backup does not take their changes for a loss.
 class RestoreFollower {
  public:
   RestoreFollower(const Store* store, std::vector<BackupItem>& records) : store_(store) {
