@@ -23,6 +23,8 @@ class RestoreFollower {
   // `restored` is null if the newest backup no longer lists the item.
   void follow(const ItemDecision& restore, BackupItem* restored) {
     BackupItem place{.kind = restore.kind, .name = restore.name, .node_id = restore.node_id};
+    // An earlier restore has set the item's data aside, and that volume has kept its ID.
+    if (restored && !restore.name.empty() && restored->name != restore.name) restored = nullptr;
     if (restored) {
       keep_newer_copy(restore, *restored);
       if (const auto own = present_.find(place_of(*restored));

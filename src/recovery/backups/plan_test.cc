@@ -57,6 +57,17 @@ TEST_CASE("backup plan: a restore on a machine that has joined again keeps the c
   CHECK(previous.items[2].loss == DataLoss::kNone);
 }
 
+TEST_CASE("backup plan: the restore of an item that was set aside keeps the copy of what it replaces") {
+  BackupManifest previous;
+  previous.items = {{.name = "before-restore", .node_id = "a", .copy = {"earlier", {}, 1}, .id = "aside"},
+                    {.name = "notes", .node_id = "a", .copy = {"later", {}, 1}, .id = "present"}};
+  apply_decisions({{.item_id = "aside", .snapshot = "first", .node_id = "a", .name = "notes"}}, nullptr,
+                  previous);
+  REQUIRE(previous.items.size() == 2);
+  CHECK(previous.items[0].loss == DataLoss::kNone);
+  CHECK(previous.items[1].loss == DataLoss::kOverwritten);
+}
+
 TEST_CASE("backup plan: a restore onto a disk that has returned keeps the disk's last copy") {
   const Store store;
   const DataOrigin mount_point{.created = WallTime(1h), .mounts = {"/"}},
