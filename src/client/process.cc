@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 
@@ -50,12 +51,17 @@ Result<pid_t> start_process(const ProcessOptions& options) {
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
 
   const std::vector<char*> argv = make_argv(options);
-  // getenv() finds the first entry of a name, so the extra variables take precedence.
   std::vector<char*> variables;
   variables.reserve(options.extra_environment.size());
   for (const std::string& variable : options.extra_environment)
     variables.push_back(const_cast<char*>(variable.c_str()));
-  for (char** inherited = environ; *inherited; ++inherited) variables.push_back(*inherited);
+  // Of two entries with one name, getenv() takes the first, but a shell the last.
+  for (char** inherited = environ; *inherited; ++inherited) {
+    const auto replaces = [entry = std::string_view(*inherited)](std::string_view extra) {
+      return entry.starts_with(extra.substr(0, extra.find('=') + 1));
+    };
+    if (std::ranges::none_of(options.extra_environment, replaces)) variables.push_back(*inherited);
+  }
   variables.push_back(nullptr);
   pid_t pid = 0;
   const int error = ::posix_spawnp(&pid, argv[0], &actions, &attributes, argv.data(), variables.data());
