@@ -55,7 +55,10 @@ class OrderRunner {
   Result<> run() {
     TRY(const Fd lock, store_.lock());
     TRY(ledger_, store_.read_ledger());
-    TRYV(finish_file_update(store_, ledger_));
+    if (!ledger_.pending.empty()) {
+      TRY(const Fd files_lock, store_.lock_files(ledger_.root));
+      TRYV(finish_file_update(store_, ledger_));
+    }
     TRYV(load());
     TRYV(check_images());
     switch (order_.action) {
@@ -131,6 +134,7 @@ class OrderRunner {
     TRY(target.manifest, store_.read_manifest(content_.manifest));
     TRY(compose::FileManifest seeds, store_.read_manifest(is_forward ? origin_.seeds : ""));
     target.manifest.merge(seeds);
+    TRY(const Fd files_lock, store_.lock_files(target.root));
     TRY(const FileUpdate update, plan_file_update(target, ledger_));
 
     TRY(const auto containers, compose::list_project_containers(ctx_, project_.name));

@@ -40,11 +40,18 @@ static Result<T> read_state_file(const std::string& path) {
   return value ? value : fail(wrap("read " + path, value.error()));
 }
 
-Result<Fd> ProjectStore::lock() const {
-  TRYV(make_dirs(path_));
-  Fd directory(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory || ::flock(directory.get(), LOCK_EX) != 0) return fail(sys_error(errno, "lock", path_));
+static Result<Fd> lock_state_directory(const std::string& path) {
+  TRYV(make_dirs(path));
+  Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory || ::flock(directory.get(), LOCK_EX) != 0) return fail(sys_error(errno, "lock", path));
   return directory;
+}
+
+Result<Fd> ProjectStore::lock() const { return lock_state_directory(path_); }
+
+// The root itself may be on a share without locks. No project's name starts with a dot.
+Result<Fd> ProjectStore::lock_files(const std::string& root) const {
+  return lock_state_directory(parent_ + "/.locks/" + sha256_hex(root));
 }
 
 Result<FileLedger> ProjectStore::read_ledger() const {

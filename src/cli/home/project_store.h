@@ -29,6 +29,8 @@ class ProjectStore {
 
   // Waits for the lock, which lasts as long as the descriptor.
   Result<Fd> lock() const;
+  // Does the same for the files below a root, which the projects of one repository share.
+  Result<Fd> lock_files(const std::string& root) const;
   Result<FileLedger> read_ledger() const;
   Result<> write_ledger(const FileLedger& ledger) const;
   Result<DirectoryClaim> read_claim() const;

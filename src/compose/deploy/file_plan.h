@@ -42,9 +42,10 @@ struct FileOutcome {
   bool restarts = false;    // The containers that mount the file run with another version.
   FileRecord record = {};
 };
-// `wanted` has an empty version if the manifest lacks the file. A file is deleted only if `may_delete`.
+// `wanted` has an empty version if the manifest lacks the file. `is_own` says whether it is in the project's
+// directory. Another file is never deleted, because other projects may use it.
 FileOutcome plan_file(const WantedFile& wanted, FileRecord record, const std::string& on_disk,
-                      FileDirection direction, bool may_delete);
+                      FileDirection direction, bool is_own);
 
 template <class A>
 void fields(A& a, WantedFile& file) {

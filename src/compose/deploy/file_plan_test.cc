@@ -15,7 +15,7 @@ struct PlannedFile {
   std::set<std::string> saved = {};
 
   FileOutcome apply(const WantedFile& wanted, FileDirection direction = FileDirection::kForward) {
-    const FileOutcome outcome = plan_file(wanted, record, on_disk, direction, /*may_delete=*/true);
+    const FileOutcome outcome = plan_file(wanted, record, on_disk, direction, /*is_own=*/true);
     if (outcome.saves_copy) saved.insert(on_disk);
     on_disk = outcome.on_disk;
     record = outcome.record;
