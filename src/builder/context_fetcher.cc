@@ -6,8 +6,8 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "engine/images/registry/redirects.h"
-#include "image/git_reference.h"
 #include "io/file_source.h"
+#include "model/git_reference.h"
 
 namespace panal {
 

@@ -18,7 +18,7 @@ class ContextFetcher {
   Task<Result<BuildContext>> read_body(Source body);
   // Downloads a Git repository, an archive or a Dockerfile.
   Task<Result<BuildContext>> fetch(std::string url, bool keep_git_dir = false);
-  // Checks out a Git repository and returns its directory. See image/git_reference.h for the syntax of
+  // Checks out a Git repository and returns its directory. See model/git_reference.h for the syntax of
   // `remote`. If `commit` is set, the checkout must match it.
   Task<Result<std::string>> check_out(std::string remote, bool keep_git_dir, std::string commit = {});
 

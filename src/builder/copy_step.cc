@@ -11,8 +11,8 @@
 #include "builder/history_text.h"
 #include "container/oci_spec.h"
 #include "engine/images/registry/redirects.h"
-#include "image/git_reference.h"
 #include "image/mode_change.h"
+#include "model/git_reference.h"
 
 namespace panal {
 

@@ -1,8 +1,8 @@
 #include "builder/buildkit/client_inputs.h"
 
 #include "builder/buildkit/session/services.h"
-#include "image/git_reference.h"
 #include "image/reference.h"
+#include "model/git_reference.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "image/git_reference.h"
+#include "model/git_reference.h"
 
 #include "base/text.h"
 
