@@ -25,6 +25,9 @@
 
 namespace panal {
 
+namespace git {
+class Host;
+}
 class Alerts;
 class AuditLog;
 class Backups;
@@ -105,6 +108,7 @@ struct ApiDeps {
   ProblemMonitor* problems = nullptr;
   Backups* backups = nullptr;
   Alerts* alerts = nullptr;
+  git::Host* git = nullptr;
   UserDirectory* users = nullptr;
   UserCertificates* user_certificates = nullptr;
   AuditLog* audit = nullptr;

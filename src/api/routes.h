@@ -49,6 +49,7 @@ void add_status_routes(Api&);
 void add_import_routes(Api&);
 void add_offsite_backup_routes(Api&);
 void add_alert_routes(Api&);
+void add_git_routes(Api&);
 void add_user_routes(Api&);
 void add_audit_routes(Api&);
 // The daemon calls this one, because it creates `certificates` after the Api.

@@ -19,6 +19,7 @@
 #include "cli/command/unsupported.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
+#include "cli/git/agent.h"
 #include "cli/home/agent.h"
 #include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
@@ -248,6 +249,7 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
   if (argv[0] == "__migrate-agent") return migration::run_agent(invocation.bin_dir);
   if (argv[0] == "__migrate-guard") return migration::run_guard(invocation.bin_dir);
   if (argv[0] == "__home") return home::run_home_agent(invocation.bin_dir, std::span(argv).subspan(1));
+  if (argv[0] == "__git") return git::run_git_agent(std::span(argv).subspan(1));
   if (argv[0] != "__reference") return std::nullopt;
   const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";
   return print_text(is_markdown ? markdown_reference() : all_commands_help() + compose::reference_text());

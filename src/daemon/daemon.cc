@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "daemon/config/reload.h"
+#include "daemon/git_services.h"
 #include "daemon/project_services.h"
 #include "daemon/recovery_services.h"
 #include "daemon/system_info.h"
@@ -110,6 +111,7 @@ Task<Result<>> Daemon::start_services() {
   floating_address.start([this] { return deps_.swarm.is_connected(); });
   monitoring_.start();
   CO_TRYV(deps_.recovery.start());
+  deps_.git.start();
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
   access_.start();
   co_return Result<>{};
@@ -155,6 +157,7 @@ void Daemon::reload() {
 Task<void> Daemon::shut_down(uint32_t signal) {
   log::info("stopping", {{"signal", signal}});
   deps_.supervisor.notify("STOPPING=1");
+  deps_.git.stop();
   deps_.projects.stop();
   deps_.server.stop();
   deps_.containers.volumes().shares().shorten_timeouts();

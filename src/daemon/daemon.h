@@ -13,6 +13,7 @@ namespace panal {
 
 class DnsServers;
 class FactObserver;
+class GitServices;
 class ProjectServices;
 class RecoveryServices;
 
@@ -31,6 +32,7 @@ struct DaemonDeps {
   HttpServer& server;
   RecoveryServices& recovery;
   ProjectServices& projects;
+  GitServices& git;
   std::string unpack_path;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;

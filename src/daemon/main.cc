@@ -21,6 +21,7 @@
 #include "daemon/data_root_records.h"
 #include "daemon/docker_leftovers.h"
 #include "daemon/docker_paths.h"
+#include "daemon/git_services.h"
 #include "daemon/host_facts.h"
 #include "daemon/idle_memory.h"
 #include "daemon/kernel_entropy.h"
@@ -473,12 +474,13 @@ Result<> run(DaemonOptions options) {
       loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },
       [&](Stream& stream) { return idle_memory.track(build_services.buildkit.serve(stream)); });
   ProjectServices projects(loop, options, api, server, facts.observer, program_dir);
+  GitServices git(loop, options, api, recovery.objects(), program_dir);
 
   raise_file_limit();
   const auto on_reload =
       std::bind_front(reload_options, std::ref(devices), std::ref(registry), std::ref(cluster_volumes));
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
-                 facts.observer, build_services.builder, swarm, api, server, recovery, projects,
+                 facts.observer, build_services.builder, swarm, api, server, recovery, projects, git,
                  program_dir + "/panal-unpack", on_reload});
   run_and_exit(daemon, kernel);
 }

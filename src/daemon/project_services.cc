@@ -1,20 +1,16 @@
 #include "daemon/project_services.h"
 
-#include <signal.h>
-
 #include <algorithm>
 
 #include "agent/fact_source.h"
 #include "agent/facts/container_facts.h"
 #include "container/lifecycle/health.h"
+#include "daemon/client_job.h"
 #include "node/swarm_node.h"
 #include "sys/loop/async_fd.h"
-#include "sys/process/spawn.h"
 #include "sys/process/unpack_process.h"
 
 namespace panal {
-
-static constexpr size_t kMaxHomeResponseBytes = 64 << 20;
 
 ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server,
                                  FactSource& facts, const std::string& program_dir)
@@ -40,21 +36,6 @@ Result<> ProjectServices::check_permitted(bool is_own_request) const {
                                     " uses userns-remap, so other managers may not deploy containers to it");
 }
 
-// Reads all of the input even if the client has exited, because a sender reads the response only afterwards.
-static Task<void> feed_home_client(AsioLoop& loop, Fd pipe, Source input) {
-  FdStream stream(loop, std::move(pipe));
-  for (auto chunk = co_await input(); chunk && !chunk->empty(); chunk = co_await input())
-    (void)co_await stream.write(*chunk);
-}
-
-static Task<void> forward_home_output(AsioLoop& loop, Fd pipe, Sink output) {
-  FdStream stream(loop, std::move(pipe));
-  std::string chunk(16 << 10, '\0');
-  for (auto size = co_await stream.read(chunk); size && *size > 0; size = co_await stream.read(chunk))
-    if (output)
-      (void)co_await output(std::string_view(chunk).substr(0, *size));  // A closed connection cancels.
-}
-
 Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output,
                                                       CancelToken& cancel) {
   if (!is_listening_) {
@@ -62,30 +43,9 @@ Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source i
     http_.listen(std::move(socket), HttpServer::Origin::kLocal);
     is_listening_ = true;
   }
-  CO_TRY(auto in, make_pipe());
-  CO_TRY(auto out, make_pipe());
-  CO_TRY(auto result, make_pipe());
-  const SpawnOptions options{
-      .argv = {client_path_, "__home", home_socket_path(options_), options_.data_root, std::move(mode)},
-      .cwd = "/",
-      .new_process_group = true,
-      .fds = {{in.first.get(), 0}, {out.second.get(), 1}, {out.second.get(), 2}, {result.second.get(), 3}}};
-  CO_TRY(const int pid, spawn(options));
-  for (Fd* end : {&in.first, &out.second, &result.second}) end->reset();
-
-  std::string response;
-  Scope scope;
-  cancel.on_cancel(&scope, [pid] { ::kill(-pid, SIGKILL); });
-  scope.spawn(feed_home_client(loop_, std::move(in.second), std::move(input)));
-  scope.spawn(forward_home_output(loop_, std::move(out.first), std::move(output)));
-  scope.spawn(collect_program_output(loop_, std::move(result.first), response, kMaxHomeResponseBytes));
-  const Result<int> status = co_await wait_status(loop_, pid);
-  cancel.remove_callback(&scope);
-  co_await scope.join();
-  CO_TRYV(status);
-  if (*status != 0)
-    co_return fail(Code::kInternal, "the client on the node has exited with code " + std::to_string(*status));
-  co_return response;
+  co_return co_await run_client_job(
+      loop_, {client_path_, "__home", home_socket_path(options_), options_.data_root, std::move(mode)},
+      std::move(input), std::move(output), cancel);
 }
 
 // The response has the client's output, a null byte, and its result.

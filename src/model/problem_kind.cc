@@ -130,6 +130,9 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kUserCertificateExpiring, "user-certificate-expiring", "users"},
     {ProblemKind::kDormantUsers, "dormant-users", "users"},
     {ProblemKind::kUserDocumentUnreadable, "document-unreadable", "users"},
+    {ProblemKind::kGitCommit, "git-commit", "git"},
+    {ProblemKind::kGitRepository, "git-repository", "git"},
+    {ProblemKind::kGitDocumentUnreadable, "document-unreadable", "git"},
 };
 
 constexpr bool has_each_problem_kind_in_order() {

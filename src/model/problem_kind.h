@@ -137,6 +137,10 @@ enum class ProblemKind {
   kUserCertificateExpiring,
   kDormantUsers,
   kUserDocumentUnreadable,
+  // Git
+  kGitCommit,
+  kGitRepository,
+  kGitDocumentUnreadable,
 
   kCount,  // not a kind
 };

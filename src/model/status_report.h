@@ -1,6 +1,7 @@
 // The response of GET /panal/status, which `panal status` and the web UI show.
 #pragma once
 #include "model/doctor_report.h"
+#include "model/git_status.h"
 #include "model/workload_verdict.h"
 
 namespace panal {
@@ -40,6 +41,7 @@ struct StatusReport {
   std::vector<NodeStatus> nodes;
   std::vector<WorkloadVerdict> workloads;
   std::vector<SiteStatus> sites;
+  std::vector<GitProjectStatus> git_projects;
   std::vector<ProtectionStatus> protection;
   uint64_t omitted_nodes = 0, omitted_workloads = 0, omitted_sites = 0;
   DoctorReport report;
@@ -91,6 +93,7 @@ void fields(A& a, StatusReport& status) {
   a("OmittedWorkloads", status.omitted_workloads);
   a("Sites", status.sites);
   a("OmittedSites", status.omitted_sites);
+  a.opt("GitProjects", status.git_projects);
   a("Protection", status.protection);
   a("ThisNodeOnly", status.is_this_node_only);
   fields(a, status.report);

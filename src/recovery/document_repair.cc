@@ -7,6 +7,7 @@
 #include "base/shell_words.h"
 #include "model/alert_settings.h"
 #include "model/backup_settings.h"
+#include "model/git_source.h"
 #include "store/document_form.h"
 #include "store/user_objects.h"
 
@@ -33,6 +34,8 @@ constexpr DocumentKind kDocumentKinds[] = {
      "the restore has stopped"},
     {AlertSettings::kObjectId, is_readable_as<AlertSettings>, ProblemKind::kAlertDocumentUnreadable,
      "no alerts or heartbeats are sent"},
+    {GitSettings::kObjectId, is_readable_as<GitSettings>, ProblemKind::kGitDocumentUnreadable,
+     "no commit is deployed"},
     {UserDocument::kObjectId, is_readable_as<UserDocument>, ProblemKind::kUserDocumentUnreadable,
      "no user has access"},
     {kUserObjectPrefix, is_readable_as<ApiUser>, ProblemKind::kUserDocumentUnreadable, "no user has access"},

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "model/alert_settings.h"
 #include "model/backup_settings.h"
+#include "model/git_source.h"
 #include "model/release.h"
 #include "store/document_codec.h"
 #include "store/rules.h"
@@ -28,6 +29,7 @@ static Result<> validate_document(const std::string& name, const std::string& te
   if (name == RestoreState::kObjectId) return validate_document_as<RestoreState>(text);
   if (name == AlertSettings::kObjectId) return validate_document_as<AlertSettings>(text);
   if (name == AlertState::kObjectId) return validate_document_as<AlertState>(text);
+  if (name == GitSettings::kObjectId) return validate_document_as<GitSettings>(text);
   if (name == UserDocument::kObjectId) return validate_document_as<UserDocument>(text);
   if (name.starts_with(kUserObjectPrefix)) return validate_document_as<ApiUser>(text);
   return {};

@@ -54,6 +54,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_import_routes(*this);
   add_offsite_backup_routes(*this);
   add_alert_routes(*this);
+  add_git_routes(*this);
   add_user_routes(*this);
   add_audit_routes(*this);
   route("GET", "/panal/routes", Access::kAdmin,

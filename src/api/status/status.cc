@@ -6,6 +6,7 @@
 #include "api/status/host_monitor.h"
 #include "doctor/address_checks.h"
 #include "doctor/status_rows.h"
+#include "git/report.h"
 #include "node/swarm_node.h"
 #include "recovery/backups.h"
 #include "recovery/backups/setup.h"
@@ -105,6 +106,9 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
   mark_routes_with_open_ports(deps, reports.findings, reports.ingress);
   add_closed_remote_routes(reports.findings.containers, reports.ingress);
   add_site_rows(reports.ingress, index_route_containers(deps.containers), deps.loop.wall_now(), status);
+
+  status.git_projects = git::read_status(*deps.git, status.report).value_or(GitStatus{}).projects;
+  for (GitProjectStatus& project : status.git_projects) project.deployments.clear();
 
   // Both may have to wait for another node.
   ProtectionStatus alerts;

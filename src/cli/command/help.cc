@@ -188,7 +188,7 @@ static std::map<std::string, std::string_view> top_level_commands() {
 std::string root_help(const std::string& program) {
   constexpr std::pair<std::string_view, std::string_view> kSections[] = {
       {"Common commands", "run ps logs exec stop rm build pull images compose"},
-      {"Run services on a swarm", "deploy swarm node service stack ingress secret config"},
+      {"Run services on a swarm", "deploy git swarm node service stack ingress secret config"},
       {"Manage access", "user audit"},
       {"Monitor and troubleshoot", "status top ui doctor alerts stats events inspect info version"},
       {"Work with containers",

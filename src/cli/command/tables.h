@@ -66,6 +66,7 @@ CommandTable swarm_commands();
 CommandTable node_commands();
 CommandTable service_commands();
 CommandTable deploy_commands();
+CommandTable git_commands();
 CommandTable stack_commands();
 CommandTable secret_commands();
 CommandTable config_commands();

@@ -19,6 +19,7 @@
 #include "client/networks.h"
 #include "client/projects.h"
 #include "client/swarm.h"
+#include "compose/absent_resource.h"
 #include "model/stack_json.h"
 
 namespace panal::deploy {
@@ -27,6 +28,10 @@ namespace {
 
 std::string relative_to(const std::string& directory, const std::string& path) {
   return std::filesystem::path(path).lexically_relative(directory);
+}
+
+Result<> confirm_statement(const ProjectOptions& project, const std::string& statement) {
+  return project.accepts_all ? Result<>{} : project.ask({statement});
 }
 
 class ProjectDeployer {
@@ -51,8 +56,12 @@ class ProjectDeployer {
     const bool is_stack = !info_.home && info_.service_count > 0;
     if (is_stack && !info_.is_swarm_project && !project_.has_no_home)
       return fail(Code::kConflict, name_ + " is a stack, whose services all run in the swarm: add --swarm");
+    if (info_.service_count > 0) TRYV(confirm_takeover());
     TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
     if (project_.is_dry_run) return preview();
+    if (info_.service_count == 0 && preparation_.present) TRYV(confirm_takeover());
+    if (session_ && project_.is_changed_file) TRYV(confirm_kept_files());
+    if (options_.atomic == compose::Atomic::kUnattended) TRYV(check_swarm_images());
     if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
         !info_.has_swarm_services()) {
       options_.report("The project is up to date.");
@@ -62,8 +71,24 @@ class ProjectDeployer {
   }
 
  private:
-  Result<> confirm(const std::string& statement) const {
-    return project_.accepts_all ? Result<>{} : ask_to_continue({statement});
+  Result<> confirm_takeover() const {
+    if (!project_.asks_before_takeover) return {};
+    return confirm_statement(
+        project_, name_ + " runs already, and not from this directory. The repository takes it over.");
+  }
+
+  // An unattended deployment would lose the warning about such a file.
+  Result<> confirm_kept_files() const {
+    if (!preparation_.kept_files)
+      return fail(Code::kUnsupported,
+                  node_name_ + " needs Panal 0.21.0 or later to be the home of a followed project");
+    std::vector<std::string> paths;
+    std::ranges::copy_if(*preparation_.kept_files, std::back_inserter(paths), project_.is_changed_file);
+    if (paths.empty()) return {};
+    return confirm_statement(
+        project_, fmt::format("Node {} keeps its own version of {}, so the repository's has no effect. "
+                              "Edit such a file there, or remove it there to use the repository's.",
+                              node_name_, join(paths, ", ")));
   }
 
   Result<> find_swarm() {
@@ -73,10 +98,7 @@ class ProjectDeployer {
     TRY(local_, ctx_.client.swarm().local_node());
     if (local_.state == "inactive" && project_.is_dry_run && project_.node.empty()) return {};
     if (local_.state == "inactive" && project_.node.empty()) {
-      TRYV(
-          confirm("This machine becomes a swarm of one node, which keeps the history and undoes a failed "
-                  "deployment. It opens no port until you add a node."));
-      TRYV(cli::create_private_swarm(ctx_.client));
+      TRYV(offer_private_swarm(ctx_.client, project_));
       TRY(local_, ctx_.client.swarm().local_node());
       info = api_.inspect();
     }
@@ -90,8 +112,10 @@ class ProjectDeployer {
   // ---- Without a home
 
   Result<> load_without_home() {
-    if (!project_.node.empty() || !project_.set_variables.empty() || !project_.removed_variables.empty())
+    const bool has_variables = !project_.set_variables.empty() || !project_.removed_variables.empty();
+    if (!project_.node.empty() || (has_variables && !project_.checkout))
       return fail(Code::kInvalid, "--node, --env and --env-rm do not apply to a project without a home");
+    if (project_.checkout) TRYV(project_.checkout->examine(project_.load));
     TRY(const compose::Project project, compose::load_local_project(project_.load, cli::print_stack_warning));
     if (project.section("services").entries.empty()) return fail(Code::kInvalid, "no service selected");
     const std::string repository = home::find_repository_root(project.dir);
@@ -100,6 +124,7 @@ class ProjectDeployer {
                                    const std::string& path) { return home::read_small_files(root, path); };
     TRY(preparation_.places, compose::place_services(project, compose::ProjectForm::kOnlySwarm, machine));
     swarm_.emplace(ctx_, project, preparation_, compose::ProjectForm::kOnlySwarm, project_.pulls, options_);
+    if (project_.checkout) TRYV(project_.checkout->check_swarm_part(project, swarm_->project()));
     return project_.is_dry_run ? Result<>{} : swarm_->build_images();
   }
 
@@ -120,6 +145,15 @@ class ProjectDeployer {
           Code::kNotFound,
           fmt::format("the home of {}, node {}, is no longer in the swarm: choose another with --node", name_,
                       info_.home->hostname));
+    } else if (!project_.default_node.empty()) {
+      const auto node = ctx_.client.nodes().inspect(project_.default_node);
+      if (!node && node.error().code == Code::kNotFound)
+        return fail(
+            Code::kNotFound,
+            "the source's node is no longer in the swarm: run \"panal deploy --follow\" with another --node");
+      TRYV(node);
+      node_id_ = node->id;
+      node_name_ = node->hostname;
     }
     return {};
   }
@@ -129,7 +163,7 @@ class ProjectDeployer {
     home::PrepareRequest request{
         .project = name_,
         .directory = location_.dir,
-        .directory_id = home::identify_directory(location_.dir),
+        .directory_id = project_.checkout ? "" : home::identify_directory(location_.dir),
         .working_dir = relative_to(location_.dir, load.working_dir),
         .profiles = load.profiles,
         .set_variables = project_.set_variables,
@@ -137,13 +171,17 @@ class ProjectDeployer {
         .is_dry_run = project_.is_dry_run,
         .pulls = project_.pulls,
         .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
+        .is_followed = options_.atomic == compose::Atomic::kUnattended,
+        .may_write = options_.atomic == compose::Atomic::kUnattended && !project_.asks_before_takeover,
         .accepts_all = project_.accepts_all};
     if (!load.files.empty() || load.environment.contains("COMPOSE_FILE"))
       for (const std::string& file : location_.files)
         request.files.push_back(relative_to(location_.dir, file));
     for (const std::string& file : location_.env_files)
       request.env_files.push_back(relative_to(location_.dir, file));
-    if (node_id_ != local_.node_id || !ctx_.client.address().host.starts_with("unix://")) return request;
+    if (project_.checkout) request.commit = project_.checkout->commit;
+    if (project_.checkout || node_id_ != local_.node_id || !ctx_.client.address().host.starts_with("unix://"))
+      return request;
 
     request.environment = load.environment;
     std::erase_if(*request.environment, [](const auto& entry) {
@@ -170,12 +208,14 @@ class ProjectDeployer {
 
   Result<> prepare() {
     TRYV(read_swarm_state());
-    describe_checkout(session_->request());
+    if (!project_.checkout) describe_checkout(session_->request());
     TRY(preparation_, session_->prepare());
     TRY(content_, decode_json<compose::ReleaseContent>(preparation_.release.content));
+    if (project_.checkout) TRYV(project_.checkout->examine(location_.dir, content_));
     for (const std::string& name : preparation_.missing_networks)
       if (!ctx_.client.networks().inspect_raw(name, {.swarm_scope_only = true}))
-        return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
+        return fail(Code::kNotFound, compose::kAbsentResource,
+                    "network " + name + " declared as external, but could not be found");
     if (node_id_ == local_.node_id)
       preparation_.built_images.clear();  // The manager finds them by their tags.
     TRY(const compose::Project project, compose::load_recorded_project(content_.inputs));
@@ -185,7 +225,8 @@ class ProjectDeployer {
 
   Result<> prepare_at_home() {
     TRYV(choose_node());
-    session_.emplace(ctx_, location_, node_id_ == local_.node_id ? "" : node_id_, make_request());
+    session_.emplace(ctx_, location_, node_id_ == local_.node_id ? "" : node_id_, make_request(),
+                     project_.ask, project_.checkout);
     Result<> prepared = prepare();
     if (!prepared && string_at(ctx_.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "deploy")
       return fail(Code::kForbidden,
@@ -244,6 +285,20 @@ class ProjectDeployer {
     return 0;
   }
 
+  // A pipeline often pushes an image after its commit. The swarm pins each image that it finds.
+  Result<> check_swarm_images() const {
+    if (!swarm_->has_objects()) return {};
+    TRY(const compose::Plan plan, swarm_->preview(make_project_json()));
+    for (const compose::PlannedChange& change : plan) {
+      const std::initializer_list<std::string_view> path = {"TaskTemplate", "ContainerSpec", "Image"};
+      if (const std::string image = string_at(change.spec_after, path);
+          !image.empty() && !image.contains("sha256:") && image != string_at(change.spec_before, path))
+        return fail(Code::kNotFound, compose::kAbsentResource,
+                    "no registry or node has the image " + image + " of service " + change.name);
+    }
+    return {};
+  }
+
   Json make_project_json() const {
     if (!session_) return JsonObject();
     const bool is_moving = session_->request().is_move && project_.is_dry_run;
@@ -255,7 +310,7 @@ class ProjectDeployer {
 
   Result<int> send() {
     const bool is_move = session_ && session_->request().is_move;
-    if (is_move) TRYV(confirm(describe_move()));
+    if (is_move) TRYV(confirm_statement(project_, describe_move()));
     compose::Turn turn(ctx_.client, name_, options_);
     TRYV(turn.wait());
     if (is_move) {
@@ -270,6 +325,7 @@ class ProjectDeployer {
     TRY(const bool has_turn, turn.renew());
     if (!has_turn)
       return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
+    if (project_.before_sending) TRYV(project_.before_sending(turn.ticket()));
     TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
     return outcome ? Result<int>(outcome->exit_code)
                    : fail(Code::kConflict, "another deployment has come first");
@@ -291,6 +347,14 @@ class ProjectDeployer {
 };
 
 }  // namespace
+
+Result<> offer_private_swarm(const client::Client& client, const ProjectOptions& project) {
+  TRYV(confirm_statement(
+      project,
+      "This machine becomes a swarm of one node, which keeps the history and undoes a failed "
+      "deployment. It opens no port until you add a node."));
+  return cli::create_private_swarm(client);
+}
 
 Result<int> deploy_project(const compose::Context& ctx, const compose::ProjectLocation& location,
                            const ProjectOptions& project, const compose::DeployOptions& options) {

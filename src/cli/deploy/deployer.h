@@ -2,6 +2,7 @@
 // into steps, and the leader carries out both.
 #pragma once
 #include "cli/compose/swarm/options.h"
+#include "cli/deploy/home_session.h"
 
 namespace panal::deploy {
 
@@ -11,7 +12,18 @@ struct ProjectOptions {
   bool has_no_home = false, is_dry_run = false, pulls = false, accepts_all = false;
   compose::Variables set_variables = {};
   std::vector<std::string> removed_variables = {};
+  Ask ask = ask_to_continue;
+  Checkout* checkout = nullptr;  // set if the project's directory is in one
+
+  // These four are for a followed repository.
+  std::string default_node = {};      // the ID of the home, if the project has none yet
+  bool asks_before_takeover = false;  // of a stack or of containers with the project's name
+  std::function<bool(const std::string& path)> is_changed_file = nullptr;  // since the last success
+  std::function<Result<>(const std::string& deployment_id)> before_sending = nullptr;
 };
+
+// Makes the machine a swarm of one node, if the user agrees.
+Result<> offer_private_swarm(const client::Client& client, const ProjectOptions& project);
 
 // Returns the exit code, as compose::deploy_stack() does for an atomic deployment.
 Result<int> deploy_project(const compose::Context& ctx, const compose::ProjectLocation& location,

@@ -4,6 +4,7 @@
 
 #include "cli/command/session.h"
 #include "client/credentials.h"
+#include "compose/absent_resource.h"
 
 namespace panal::deploy {
 
@@ -19,8 +20,11 @@ Result<> ask_to_continue(const std::vector<std::string>& statements) {
 }
 
 HomeSession::HomeSession(const compose::Context& ctx, compose::ProjectLocation location,
-                         const std::string& node_id, home::PrepareRequest request)
+                         const std::string& node_id, home::PrepareRequest request, Ask ask,
+                         const Checkout* checkout)
     : ctx_(ctx),
+      ask_(std::move(ask)),
+      checkout_(checkout),
       location_(std::move(location)),
       path_(node_id.empty() ? "/panal/projects/prepare" : "/panal/nodes/" + node_id + "/projects/prepare"),
       request_(std::move(request)) {}
@@ -43,6 +47,8 @@ Result<home::Preparation> HomeSession::send() const {
   TRYV(ctx_.client.stream("POST", path_, receive, encode_json(request_)));
   if (!result) return fail(Code::kUnavailable, "the connection to the project's node has ended");
   TRY(const Json json, parse_json(*result));
+  if (bool_at(json, {"Absent"}))
+    return fail(Code::kNotFound, compose::kAbsentResource, string_at(json, {"Error"}));
   if (find_at(json, {"Error"})) return fail(Code::kInvalid, string_at(json, {"Error"}));
   return from_json<home::Preparation>(json);
 }
@@ -52,14 +58,15 @@ Result<home::Preparation> HomeSession::prepare() {
     if (copy_) request_.upload = copy_->upload();
     TRY(home::Preparation preparation, send());
     if (preparation.needs_upload) {
-      TRY(copy_, LocalCopy::read(location_));
+      TRY(copy_,
+          checkout_ ? LocalCopy::read(location_, *checkout_, request_.current) : LocalCopy::read(location_));
       request_.environment.reset();
     } else if (!preparation.needed_files.empty() && copy_) {
       TRYV(copy_->add_contents(preparation.needed_files));
     } else if (preparation.needs_credentials) {
       request_.credentials = dump(JsonObject{{"auths", client::load_all_credentials(ctx_.config)}});
     } else if (!preparation.questions.empty() && !request_.is_dry_run) {
-      TRYV(ask_to_continue(preparation.questions));
+      TRYV(ask_(preparation.questions));
       std::ranges::move(preparation.questions, std::back_inserter(request_.accepted));
     } else {
       return preparation;

@@ -6,14 +6,16 @@
 
 namespace panal::deploy {
 
-// Fails unless the user agrees at a terminal.
+// Fails unless the user agrees.
+using Ask = std::function<Result<>(const std::vector<std::string>& statements)>;
+// Asks at a terminal.
 Result<> ask_to_continue(const std::vector<std::string>& statements);
 
 class HomeSession {
  public:
-  // An empty `node_id` selects the daemon that the client is connected to.
+  // An empty `node_id` selects the daemon that the client is connected to. `checkout` may be null.
   HomeSession(const compose::Context& ctx, compose::ProjectLocation location, const std::string& node_id,
-              home::PrepareRequest request);
+              home::PrepareRequest request, Ask ask, const Checkout* checkout);
 
   // The members that come from the swarm may change between two preparations.
   home::PrepareRequest& request() { return request_; }
@@ -24,6 +26,8 @@ class HomeSession {
   Result<home::Preparation> send() const;
 
   const compose::Context& ctx_;
+  const Ask ask_;
+  const Checkout* checkout_;
   const compose::ProjectLocation location_;
   const std::string path_;
   home::PrepareRequest request_;

@@ -15,6 +15,7 @@ class SwarmPart {
 
   // Whether the project has anything for the swarm.
   bool has_objects() const;
+  const compose::Project& project() const { return project_; }
   const std::vector<HomeStep>& home_steps() const { return order_.home_steps; }
   // Only a project without a home is built here.
   Result<> build_images() const;

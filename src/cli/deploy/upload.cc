@@ -113,17 +113,46 @@ Result<> LocalCopy::list_all_files(const compose::ProjectLocation& location) {
   return {};
 }
 
+// The node is sure to ask for these.
+Result<> LocalCopy::add_compose_files(const compose::ProjectLocation& location) {
+  for (const std::string& file : location.files)
+    if (const std::string path = fs::path(file).lexically_relative(root_); upload_.versions.contains(path))
+      TRYV(add_contents({path}));
+  return {};
+}
+
+Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location, const Checkout& checkout,
+                                  const HomeRelease& current) {
+  LocalCopy copy;
+  copy.root_ = checkout.root;
+  std::error_code error;
+  // An empty directory is a submodule that was left out.
+  for (auto entry = fs::recursive_directory_iterator(copy.root_, error); !error && entry != fs::end(entry);
+       entry.increment(error))
+    if (entry->path().filename() != ".git" &&
+        (!fs::is_directory(entry->symlink_status(error)) || fs::is_empty(entry->path(), error)))
+      TRYV(copy.add_file(entry->path().string().substr(copy.root_.size() + 1)));
+  if (error) return fail(sys_error(error.value(), "read", copy.root_));
+
+  home::Upload& upload = copy.upload_;
+  upload.is_git = true;
+  upload.repository = fs::path(checkout.root).filename();
+  upload.subdirectory = clean_path(location.dir.substr(std::min(location.dir.size(), checkout.root.size())));
+  // The repository's head is never an outdated copy, not even after a force push.
+  const auto deployed =
+      decode_json<compose::ReleaseOrigin>(current.origin).value_or(compose::ReleaseOrigin());
+  upload.origin = {.copy = checkout.url, .time = std::max(checkout.time, deployed.time)};
+  TRYV(copy.add_compose_files(location));
+  return copy;
+}
+
 Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location) {
   LocalCopy copy;
   const std::string repository = home::find_repository_root(location.dir);
   copy.root_ = repository.empty() ? location.dir : repository;
   copy.upload_.origin.copy = describe_copy(location.dir);
   TRYV(repository.empty() ? copy.list_all_files(location) : copy.list_tracked_files(location));
-  // The node is sure to ask for these.
-  for (const std::string& file : location.files)
-    if (const std::string path = fs::path(file).lexically_relative(copy.root_);
-        copy.upload_.versions.contains(path))
-      TRYV(copy.add_contents({path}));
+  TRYV(copy.add_compose_files(location));
   return copy;
 }
 

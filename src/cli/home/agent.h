@@ -1,5 +1,5 @@
 // The hidden command `panal __home SOCKET DATA_ROOT prepare|converge`, which the daemon runs at a project's
-// home. It reads a request from standard input, prints its progress, and writes the response to descriptor 3.
+// home.
 #pragma once
 #include <span>
 #include <string>

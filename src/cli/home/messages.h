@@ -36,6 +36,8 @@ struct PrepareRequest {
   bool is_move = false;               // The current release is at another home.
   std::string commit = {};            // of the sender's checkout, if it has one
   bool lacks_current_commit = false;  // That is no descendant of the current release's.
+  bool is_followed = false;           // Later deployments write files unattended.
+  bool may_write = false;             // A person has agreed to that, even if the node has lost its record.
   bool accepts_all = false;
   std::vector<std::string> accepted = {};  // questions
 
@@ -80,6 +82,8 @@ struct Preparation {
   std::vector<std::string> missing_networks = {};        // external ones, which the swarm may have
   std::vector<ContainerChange> changes = {};
   std::vector<std::string> file_changes = {}, warnings = {};
+  // The sender's paths of the files for which the node keeps a version of its own. Unset before 0.21.0.
+  std::optional<std::vector<std::string>> kept_files = {};
   bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
 };
 
@@ -110,6 +114,8 @@ void fields(A& a, PrepareRequest& request) {
   a("Move", request.is_move);
   a("Commit", request.commit);
   a("LacksCurrentCommit", request.lacks_current_commit);
+  a("Followed", request.is_followed);
+  a("MayWrite", request.may_write);
   a("AcceptAll", request.accepts_all);
   a("Accepted", request.accepted);
   a("TraefikLabels", request.serves_traefik_labels);
@@ -141,6 +147,7 @@ void fields(A& a, Preparation& preparation) {
   a("Changes", preparation.changes);
   a("FileChanges", preparation.file_changes);
   a("Warnings", preparation.warnings);
+  a("KeptFiles", preparation.kept_files);
   a("Unchanged", preparation.is_unchanged);
 }
 

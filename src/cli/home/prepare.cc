@@ -14,6 +14,7 @@
 #include "cli/home/images.h"
 #include "client/networks.h"
 #include "client/volumes.h"
+#include "compose/absent_resource.h"
 #include "compose/deploy/parts.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/selection.h"
@@ -73,6 +74,8 @@ class Preparer {
     TRYV(place());
 
     const Candidate candidate{request_, survey_, project_, content_, out_.places, sent_ ? &*sent_ : nullptr};
+    // A refusal may advise creating `.env` there.
+    if (request_.is_followed && is_own_directory()) TRYV(make_dirs(survey_.directory, 0755));
     TRYV(check_candidate(ctx_, candidate));
     TRYV(check_home_services());
     for (std::string& question : find_questions(ctx_, candidate)) ask(std::move(question));
@@ -91,7 +94,7 @@ class Preparer {
       ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
     if (!request_.is_dry_run && sent_) TRYV(sent_->store_contents());
-    if (!request_.is_dry_run && !out_.is_unchanged) TRYV(store());
+    if (!request_.is_dry_run && (!out_.is_unchanged || request_.is_followed)) TRYV(store());
     return std::move(out_);
   }
 
@@ -154,8 +157,12 @@ class Preparer {
   }
 
   Result<> select_sent_files() {
-    if (is_own_directory())
-      TRYV(check_mounts_stay_in_root(content_.inputs, survey_.directory, sent_->root()));
+    // A person's directory may lack the repository's layout, and have such a path all the same.
+    const auto needs_repository = [this](const std::string& source) {
+      return is_own_directory() ||
+             (sent_->is_sent(source) && (request_.is_followed || !exists(resolve(source))));
+    };
+    TRYV(check_mounts_stay_in_root(content_.inputs, survey_.directory, sent_->root(), needs_repository));
     return sent_->select(project_, out_.warnings);
   }
 
@@ -226,7 +233,8 @@ class Preparer {
       for (const std::string& key : compose::volume_keys_of(service.value))
         if (const YamlNode& volume = compose::field_or_empty(project_.section("volumes"), key);
             compose::is_enabled(volume, "external") && !ctx_.client.volumes().inspect(volume.text_of("name")))
-          return fail(Code::kNotFound, "external volume \"" + volume.text_of("name") + "\" not found");
+          return fail(Code::kNotFound, compose::kAbsentResource,
+                      "external volume \"" + volume.text_of("name") + "\" not found");
     }
     for (const YamlEntry& network : project_.section("networks").entries)
       if (const std::string name = network.value.text_of("name");
@@ -285,6 +293,7 @@ class Preparer {
 
   void describe_file_changes() {
     if (!sent_) return;
+    out_.kept_files = sent_->kept();
     for (const auto& [path, entry] : sent_->update().files) {
       if (entry.is_changed())
         out_.file_changes.push_back((entry.on_disk.empty() ? "delete " : "write ") + path);
@@ -299,7 +308,7 @@ class Preparer {
 
   Result<> store() {
     const bool is_approved = (survey_.claim.may_write && survey_.claim.directory == survey_.directory) ||
-                             !replaced_files().empty();
+                             !replaced_files().empty() || request_.is_followed;
     TRYV(store_.write_claim({survey_.directory, is_approved}));
     std::vector<std::string> manifests = {content_.manifest};
     for (const std::string& text : request_.kept_origins)

@@ -3,10 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/path.h"
 #include "cli/home/data_safeguards.h"
 #include "compose/plan/convert.h"
+#include "compose/plan/labels.h"
 
 namespace panal::home {
 
@@ -60,6 +62,7 @@ class QuestionFinder {
     ask_about_outdated_copy();
     ask_about_omitted_files();
     ask_about_lost_variables();
+    if (candidate_.request.is_followed && !candidate_.request.may_write) ask_about_running_containers();
     for (const HomeService& service : candidate_.request.current.services)
       if (project_.disabled_services.find(service.name))
         questions_.push_back("The service " + service.name +
@@ -71,7 +74,9 @@ class QuestionFinder {
  private:
   void ask_about_writes() {
     const bool may_write = survey_.claim.may_write && survey_.claim.directory == survey_.directory;
-    if (candidate_.sent && !candidate_.sent->replaced().empty() && !may_write)
+    const bool writes =
+        candidate_.request.is_followed || (candidate_.sent && !candidate_.sent->replaced().empty());
+    if (writes && !may_write && !candidate_.request.may_write)
       questions_.push_back(
           fmt::format("The project lives in {} on its node. Deployments from elsewhere will write "
                       "files there, and keep a copy of each that was changed on the node.",
@@ -124,6 +129,29 @@ class QuestionFinder {
     }
   }
 
+  // A repository does not know the flags and the untracked files with which Compose was run.
+  void ask_about_running_containers() {
+    for (const auto& [service, containers] : survey_.containers)
+      if (project_.disabled_services.find(service) && !candidate_.request.current.find(service) &&
+          std::ranges::any_of(containers, &compose::ProjectContainer::is_active))
+        questions_.push_back("The service " + service + " runs, but no commit reaches it without --profile.");
+    if (survey_.previous || !survey_.containers.empty()) return;
+
+    const std::string name = std::filesystem::path(candidate_.request.directory).filename();
+    std::map<std::string, std::string> others;
+    for (const auto& container :
+         ctx_.client.containers().list({.all = true}).value_or(std::vector<client::ContainerSummary>()))
+      if (const std::string directory = compose::label_value(container.labels, compose::label::kWorkingDir);
+          directory.ends_with("/" + name) &&
+          project_.defines_service(compose::label_value(container.labels, compose::label::kService)))
+        others[compose::label_value(container.labels, compose::label::kProject)] = directory;
+    for (const auto& [other, directory] : others)
+      questions_.push_back(
+          fmt::format("The project {0} runs from {1}, and {2} starts beside it. If both are the same, "
+                      "add \"name: {0}\" to the Compose file instead.",
+                      other, directory, project_.name));
+  }
+
   // A default would silently take the place of such a variable.
   void ask_about_lost_variables() {
     if (!survey_.previous) return;
@@ -156,7 +184,8 @@ Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate
 }
 
 Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const std::string& directory,
-                                   const std::string& root) {
+                                   const std::string& root,
+                                   const std::function<bool(const std::string& source)>& needs_repository) {
   compose::LoadOptions options = inputs.load_options();
   options.skip_path_resolution = options.skip_env_resolution = true;
   const auto as_written = compose::load_project(options, compose::make_recorded_reader(inputs));
@@ -165,11 +194,11 @@ Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const s
     for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items)
       if (const std::string source = mount.text_of("source");
           mount.text_of("type") == "bind" && source.starts_with('.') &&
-          !is_within(clean_absolute_path(directory + "/" + source), root))
+          !is_within(clean_absolute_path(directory + "/" + source), root) && needs_repository(source))
         return fail(Code::kInvalid,
                     fmt::format("services.{}.volumes: {} is outside the repository, which the node "
-                                "does not have: use an absolute path",
-                                service.key, source));
+                                "has at {}: use an absolute path",
+                                service.key, source, root));
   return {};
 }
 

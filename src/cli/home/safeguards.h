@@ -18,9 +18,10 @@ struct Candidate {
 // Fails for a variable that has become unset, for a change that would leave data behind, and for a port in
 // use.
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate);
-// Fails if a relative mount leaves a root that Panal has created.
+// Fails if a relative mount leaves the root, and `needs_repository` says that it cannot do without that.
 Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const std::string& directory,
-                                   const std::string& root);
+                                   const std::string& root,
+                                   const std::function<bool(const std::string& source)>& needs_repository);
 // Each is a statement, to which the user responds with yes or no.
 std::vector<std::string> find_questions(const compose::Context& ctx, const Candidate& candidate);
 // Returns one more, or an empty string, once it is known what happens to the containers.

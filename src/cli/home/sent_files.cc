@@ -167,11 +167,15 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
   for (const auto& [path, record] : ledger_.files)
     if (!record.version.empty() && versions_.contains(path) && upload_.is_git)
       target_.manifest.try_emplace(path, versions_.at(path));
-  for (const auto& [path, file] : target_.manifest)
-    if (file.is_seed && !read_disk_file(path).version.empty() && read_disk_file(path).version != file.version)
-      warnings.push_back(path + " differs from your copy, and stays as it is: " +
-                         (upload_.is_git ? "edit it on the node, or remove it there to use yours"
-                                         : "only files that Git tracks are updated"));
+  for (const auto& [path, file] : target_.manifest) {
+    if (const std::string found = file.is_seed ? read_disk_file(path).version : "";
+        found.empty() || found == file.version)
+      continue;
+    if (!is_placeholder(path)) kept_.push_back(prefix_ + path.substr(root().size() + 1));
+    warnings.push_back(path + " differs from your copy, and stays as it is: " +
+                       (upload_.is_git ? "edit it on the node, or remove it there to use yours"
+                                       : "only files that Git tracks are updated"));
+  }
   std::erase_if(target_.manifest, [](const auto& entry) {
     return entry.second.is_seed && !read_disk_file(entry.first).version.empty();
   });
@@ -188,6 +192,13 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
     replaced_[path] = {entry.on_disk, std::move(content)};
   }
   return {};
+}
+
+bool SentFiles::is_sent(const std::string& relative) const {
+  const std::string path = clean_path(upload_.subdirectory + "/" + relative);
+  const auto below = upload_.versions.lower_bound(path + "/");
+  return upload_.versions.contains(path) ||
+         (below != upload_.versions.end() && below->first.starts_with(path + "/"));
 }
 
 std::string SentFiles::describe(const std::vector<std::string>& paths) const {

@@ -24,6 +24,10 @@ class SentFiles {
   const FileUpdate& update() const { return update_; }
   // Returns the files that the update changes.
   const std::map<std::string, DiskFile>& replaced() const { return replaced_; }
+  // Returns the sender's paths of the files that differ and stay as they are.
+  const std::vector<std::string>& kept() const { return kept_; }
+  // Whether the sender has files at this path, which is relative to the project's directory.
+  bool is_sent(const std::string& relative) const;
   // Describes the managed files below these paths, so that two releases can be compared.
   std::string describe(const std::vector<std::string>& paths) const;
   // These two return the manifests of the managed files and of the seeds, as they are stored.
@@ -52,6 +56,7 @@ class SentFiles {
   FileUpdate update_;
   std::map<std::string, DiskFile> replaced_;
   std::set<std::string> needed_;
+  std::vector<std::string> kept_;
 };
 
 }  // namespace panal::home

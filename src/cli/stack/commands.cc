@@ -25,6 +25,7 @@
 #include "cli/stack/projects.h"
 #include "cli/stack/revisions.h"
 #include "cli/stack/wait.h"
+#include "client/git_sources.h"
 #include "client/swarm.h"
 #include "compose/print/print.h"
 #include "compose/stack/stack.h"
@@ -230,6 +231,7 @@ Result<int> list_stacks(Session& session) {
     counts[project.name] = static_cast<int>(project.service_count);
     homes[project.name] = project.home->hostname;
   }
+  const auto followed = client::GitApi(session.client).projects_by_name();
   std::vector<JsonObject> rows;
   rows.reserve(counts.size());
   for (const auto& [name, count] : counts) {
@@ -237,12 +239,17 @@ Result<int> list_stacks(Session& session) {
     rows.push_back(
         {{"Name", name}, {"Namespace", ""}, {"Orchestrator", "Swarm"}, {"Services", std::to_string(count)}});
     if (!projects.empty()) rows.back()["Home"] = homes[name];
+    if (followed.empty()) continue;
+    const auto git = followed.find(name);
+    rows.back()["Commit"] = git == followed.end() ? "" : short_commit(git->second.commit);
+    rows.back()["Git"] = git == followed.end() ? "" : name_of(git->second.state);
   }
   sort_rows(rows);
   ListSpec format{.go_type = "*formatter.stackContext",
                   .columns = {{"NAME", "Name"}, {"SERVICES", "Services"}},
                   .quiet_field = "Name"};
   if (!projects.empty()) format.columns.push_back({"HOME", "Home"});
+  if (!followed.empty()) format.columns.insert(format.columns.end(), {{"COMMIT", "Commit"}, {"GIT", "Git"}});
   return print_list(session, format, rows);
 }
 

@@ -10,6 +10,7 @@
 #include "cli/format/values.h"
 #include "cli/stack/projects.h"
 #include "cli/stack/wait.h"
+#include "client/git_sources.h"
 #include "client/stacks.h"
 
 namespace panal::cli {
@@ -45,6 +46,8 @@ static void print_last_deployment(const client::StackHistoryInfo& history, const
 Result<int> list_revisions(Session& session) {
   const std::string& stack = session.args.positional[0];
   TRY(const client::StackHistoryInfo history, client::StackApi(session.client, stack).history());
+  const std::vector<GitDeployment> from_git =
+      client::GitApi(session.client).projects_by_name()[stack].deployments;
   std::vector<JsonObject> rows;
   for (const client::RevisionInfo& revision : history.revisions) {
     std::vector<std::string> states, changed;
@@ -61,16 +64,23 @@ Result<int> list_revisions(Session& session) {
                     {"Revision", std::to_string(revision.number)},
                     {"State", join(states, ", ")},
                     {"User", revision.user}});
+    if (from_git.empty()) continue;
+    const auto git = std::ranges::find(from_git, revision.deployment, &GitDeployment::id);
+    const bool is_commit = git != from_git.end() && revision.cause == name_of(RevisionCause::kDeploy);
+    rows.back()["Commit"] = is_commit ? short_commit(git->commit) : "";
+    rows.back()["Files"] = is_commit ? join(git->files, ", ") : "";
   }
-  const ListSpec list_spec{.go_type = "*stack.revisionContext",
-                           .columns = {{"REVISION", "Revision"},
-                                       {"CREATED", "CreatedSince"},
-                                       {"USER", "User"},
-                                       {"CAUSE", "Cause"},
-                                       {"STATE", "State"},
-                                       {"CHANGED", "Changed"}},
-                           .extra_columns = {{"CREATED AT", "CreatedAt"}},
-                           .quiet_field = "Revision"};
+  ListSpec list_spec{.go_type = "*stack.revisionContext",
+                     .columns = {{"REVISION", "Revision"},
+                                 {"CREATED", "CreatedSince"},
+                                 {"USER", "User"},
+                                 {"CAUSE", "Cause"},
+                                 {"STATE", "State"},
+                                 {"CHANGED", "Changed"}},
+                     .extra_columns = {{"CREATED AT", "CreatedAt"}},
+                     .quiet_field = "Revision"};
+  if (!from_git.empty())
+    list_spec.columns.insert(list_spec.columns.end(), {{"COMMIT", "Commit"}, {"FILES", "Files"}});
   TRYV(print_list(session, list_spec, rows));
 
   if (session.args.has("format") || session.args.get_bool("quiet")) return 0;

@@ -141,6 +141,18 @@ StatusTable site_status_table(const StatusReport& status) {
   return table;
 }
 
+StatusTable git_status_table(const StatusReport& status) {
+  StatusTable table{"followed project", {"FROM GIT", "COMMIT", "STATE", ""}};
+  for (const GitProjectStatus& project : status.git_projects) {
+    const std::string state(name_of(project.state));
+    table.rows.push_back({{status_name_cell(project.name), problem_line(short_commit(project.commit)), state,
+                           problem_line(project.message)},
+                          state,
+                          project.needs_attention()});
+  }
+  return table;
+}
+
 // A message that does not fit beside its row goes below it, as long as there are spare lines.
 std::string render_status_rows(const TableRows& rows, size_t columns, size_t& spare_lines) {
   std::vector<std::string> lines = split(format_table(rows, {.gap = 2}), '\n');
@@ -315,7 +327,7 @@ std::string format_share(uint64_t used_bytes, uint64_t total_bytes) {
 
 std::string render_status(const StatusReport& status, size_t columns) {
   std::vector<StatusTable> tables = {node_status_table(status), workload_status_table(status),
-                                     site_status_table(status)};
+                                     site_status_table(status), git_status_table(status)};
   std::string out = wrap_status_text(status_answer(status, tables), columns);
   if (status.is_this_node_only)
     out += "Only this node was checked. Run `panal status` on a manager to see the swarm.\n";

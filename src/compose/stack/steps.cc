@@ -6,6 +6,7 @@
 
 #include "base/json_path.h"
 #include "base/text.h"
+#include "compose/absent_resource.h"
 #include "compose/dependencies.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/requests.h"
@@ -26,7 +27,8 @@ std::optional<StackObject> find_stack_object(const StackObjects& objects, const 
 
 Error missing_external_error(StepKind kind, const std::string& name) {
   return {Code::kNotFound,
-          fmt::format("{} \"{}\" is declared as external, but could not be found", kind_name(kind), name)};
+          fmt::format("{} \"{}\" is declared as external, but could not be found", kind_name(kind), name),
+          &kAbsentResource};
 }
 
 class StackStepBuilder {

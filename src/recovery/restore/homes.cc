@@ -29,7 +29,7 @@ Command move_homes(const Store& store, const BackupNode& former, const Node& suc
       notes.push_back(
           fmt::format("the home of project {} is now {}: put back the files that were only in its directory, "
                       "such as .env, "
-                      "and then run `panal deploy`, which sends the others again",
+                      "and then run `panal deploy` or `panal git redeploy`, which sends the others again",
                       project, display_name(successor)));
   }
   return command;

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "model/backup_settings.h"
 #include "model/cluster_state.h"
+#include "model/git_source.h"
 #include "model/loopback_ports.h"
 #include "model/traefik_entry_points.h"
 #include "model/users.h"
@@ -227,6 +228,8 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
       parse_release(version) < kAllMountsRelease && backups && !backups->target.url.empty() &&
       backups->coverage.needs_all_mounts_release())
     return unsupported_error(hostname, version, "backups with --all-mounts or --include");
+  if (parse_release(version) < kRelease21 && store.objects.contains(GitSettings::kObjectId))
+    return unsupported_error(hostname, version, kGitFeature);
   if (parse_release(version) < kRelease15 && store.cluster.floating_address)
     return unsupported_error(hostname, version, kFloatingAddressFeature);
   if (parse_release(version) < kRelease15 && !store.cluster.ingress.acme.dns_provider.empty())

@@ -19,6 +19,7 @@ constexpr const char* kUsersFeature = "users";
 constexpr const char* kReadApiFeature = "the label panal.api";
 constexpr const char* kLoopbackPortsFeature = "service ports on a loopback address";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
+constexpr const char* kGitFeature = "following Git repositories";
 constexpr const char* kFloatingAddressFeature = "a floating address";
 
 // Whether `version` is later than this daemon's release. A restore rejects a swarm backup from such a

@@ -12,8 +12,8 @@ PERMITTED = {"shared": set(ROLES), "read": set(ROLES), "overview": {"reader"}, "
 OPEN_ROUTES = {
     "shared": "GET /_ping /info /nodes /nodes/{} /panal/page/{*} /panal/whoami /plugins /plugins/{*}/json /swarm /version",
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
-        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/projects /panal/services/{}/verdict /panal/volume-problems
-        /panal/stacks/{}/deployments /panal/stacks/{}/deployments/{} /panal/stacks/{}/project /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
+        /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/git /panal/projects /panal/services/{}/verdict
+        /panal/volume-problems /panal/stacks/{}/deployments /panal/stacks/{}/deployments/{} /panal/stacks/{}/project /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
         /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
     "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes",
     "logs": "GET /containers/{}/logs /services/{}/logs /tasks/{}/logs",

@@ -15,7 +15,7 @@ enum class ProgressMode { kText, kJson, kQuiet };
 struct Context {
   client::Client client;
   client::Config config;
-  std::string bin_dir;                   // contains the `panal` executable
+  std::string bin_dir;                   // contains the `panal` executable; empty in a sandbox
   client::ConnectionOptions connection;  // selects the same daemon in a child process
   ProgressMode progress = ProgressMode::kText;
   bool dry_run = false;        // `client` only simulates changes, so nothing is awaited

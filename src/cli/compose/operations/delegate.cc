@@ -71,6 +71,18 @@ Result<int> run_cli(const Context& ctx, std::vector<std::string> args) {
   return code.value_or(1);
 }
 
+// For a sandbox, which has no program to execute.
+static Result<pid_t> fork_cli(const Context& ctx, const std::vector<std::string>& args,
+                              client::ProcessOptions options) {
+  std::fflush(nullptr);
+  const pid_t pid = ::fork();
+  if (pid < 0) return fail(sys_error(errno, "fork"));
+  if (pid > 0) return pid;
+  if (options.stdin_fd >= 0) ::dup2(options.stdin_fd, STDIN_FILENO);
+  for (std::string& variable : options.extra_environment) ::putenv(variable.data());
+  ::_exit(run_cli(ctx, args).value_or(1));
+}
+
 Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, const std::string* input,
                       const std::vector<std::string>& environment) {
   client::ProcessOptions options{.argv = client::to_command_line_flags(ctx.config, ctx.connection)};
@@ -84,7 +96,7 @@ Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, 
   }
   const ChildSignalGuard signals;
   const StatusLineGuard status_line;
-  TRY(const pid_t pid, client::start_process(options));
+  TRY(const pid_t pid, ctx.bin_dir.empty() ? fork_cli(ctx, args, options) : client::start_process(options));
   child_pid = pid;
   TRY(const client::ProcessExit exit, client::wait_for_process(pid));
   return exit.code;

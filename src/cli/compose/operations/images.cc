@@ -10,6 +10,7 @@
 #include "cli/image/transfer.h"
 #include "client/image_reference.h"
 #include "client/images.h"
+#include "compose/absent_resource.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/requests.h"
@@ -116,7 +117,8 @@ Result<> pull_image_for(const Context& ctx, const Project& project, const std::s
                                       is_quiet || ctx.progress != ProgressMode::kText, report_layer);
   if (!pulled) {
     cli::print_error(pulled.error().message);
-    return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
+    return fail(Code::kNotFound, kAbsentResource,
+                "failed to pull image " + image + " of service \"" + service + "\"");
   }
   if (is_reported) ctx.report("Image", image, "Pulled");
   return {};

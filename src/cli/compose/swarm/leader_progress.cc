@@ -230,6 +230,7 @@ Result<std::optional<Outcome>> deploy_through_leader(const client::Client& clien
     return fail(accepted.error());
   }
   turn.mark_used();
+  if (options.atomic == Atomic::kUnattended) return Outcome{};
   return progress.follow(accepted->id, std::move(accepted->results));
 }
 

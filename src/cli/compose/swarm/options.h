@@ -15,7 +15,13 @@ using MessageSink = std::function<void(const std::string&)>;
 enum class ResolveImage { kAlways, kIfChanged, kNever };
 
 // Whether the swarm rolls the whole stack back if one service fails, and whether the client waits for that.
-enum class Atomic { kNo, kDetached, kAwaited, kIfLeaderWrites /* kAwaited, but kNo with single writes */ };
+enum class Atomic {
+  kNo,
+  kDetached,
+  kAwaited,
+  kIfLeaderWrites,  // kAwaited, but kNo with single writes
+  kUnattended,      // The client only hands it over, so a failure becomes a problem of the swarm.
+};
 
 // Whether the client waits for the result, and which command's messages it prints.
 enum class WaitMode { kNo, kStack, kCompose };

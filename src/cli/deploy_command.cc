@@ -4,7 +4,9 @@
 #include "cli/command/tables.h"
 #include "cli/compose/swarm/interrupts.h"
 #include "cli/deploy/deployer.h"
+#include "cli/git/deploy.h"
 #include "cli/stack/wait.h"
+#include "model/git_source.h"
 
 namespace panal::cli {
 
@@ -29,6 +31,33 @@ constexpr Flag kProjectDeploy[] = {
     {"yes", 'y', FlagType::kBool, "Answer all questions with yes"},
 };
 
+constexpr Flag kRepositoryDeploy[] = {
+    {"exclude", 0, FlagType::kStringList, "Leave out the directories of a URL that match this pattern"},
+    {"exclude-rm", 0, FlagType::kStringList,
+     "With --follow, remove a pattern that --exclude or \"git rm\" has added"},
+    {"follow", 0, FlagType::kBool,
+     "Make the swarm poll the URL, and deploy each commit that changes a project"},
+    {"reset-host-key", 0, FlagType::kBool, "With --follow, trust the key that the SSH server has now"},
+    {"token-file", 0, FlagType::kString,
+     "File with the TOKEN or USER:TOKEN for an HTTPS URL, or - for stdin"},
+    {"user", 0, FlagType::kString,
+     "With --follow, deploy with the rights of this user (default: full access)"},
+    {"with-registry-auth", 0, FlagType::kBool, "With --follow, store your registry credentials in the swarm"},
+};
+
+bool names_repository(const Args& args) {
+  return !args.positional.empty() && is_git_address(args.positional[0]) && !exists(args.positional[0]);
+}
+
+Result<> check_repository_flags(const Args& args) {
+  for (const Flag& flag : kRepositoryDeploy)
+    if (args.has(flag.name) && !names_repository(args))
+      return fail(Code::kInvalid, "--" + std::string(flag.name) + " needs the URL of a Git repository");
+  if (args.has("user") && (!args.get_bool("follow") || args.get("user").empty()))
+    return fail(Code::kInvalid, "--user needs a name, and --follow");
+  return {};
+}
+
 Result<deploy::ProjectOptions> read_project_options(const Args& args) {
   deploy::ProjectOptions project{.load = compose::default_load_options(),
                                  .node = args.get("node"),
@@ -38,7 +67,7 @@ Result<deploy::ProjectOptions> read_project_options(const Args& args) {
                                  .accepts_all = args.get_bool("yes"),
                                  .removed_variables = args.get_list("env-rm")};
   compose::LoadOptions& load = project.load;
-  if (!args.positional.empty()) {
+  if (!args.positional.empty() && !names_repository(args)) {
     std::error_code error;
     load.working_dir = std::filesystem::canonical(args.positional[0], error);
     if (error || !std::filesystem::is_directory(load.working_dir, error))
@@ -61,12 +90,14 @@ Result<deploy::ProjectOptions> read_project_options(const Args& args) {
 }
 
 Result<int> run_deploy(Session& session) {
+  TRYV(check_repository_flags(session.args));
   TRY(const deploy::ProjectOptions project, read_project_options(session.args));
   TRY(compose::DeployOptions options, stack_wait_options(session.args));
   options.atomic = compose::Atomic::kAwaited;
   if (std::ranges::count(project.load.files, "-") > 0)
     return fail(Code::kInvalid,
                 "a project is read in its directory, so it needs a file in place of standard input");
+  if (names_repository(session.args)) return git::deploy_from_git(session, project, options);
   TRY(const compose::ProjectLocation location,
       compose::locate_project(project.load, compose::read_project_file));
 
@@ -82,9 +113,9 @@ Result<int> run_deploy(Session& session) {
 CommandTable deploy_commands() {
   static const Command kAll[] = {{"deploy",
                                   "",
-                                  "[DIRECTORY]",
+                                  "[DIRECTORY|URL]",
                                   "Deploy a Compose project, and undo the deployment if it fails",
-                                  {kProjectDeploy},
+                                  {kProjectDeploy, kRepositoryDeploy},
                                   run_deploy}};
   return kAll;
 }

@@ -1,0 +1,134 @@
+#include "cli/git/agent.h"
+
+#include <fmt/core.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "cli/command/daemon_job.h"
+#include "cli/git/fetch.h"
+#include "cli/git/project.h"
+#include "cli/git/sandbox.h"
+#include "compose/absent_resource.h"
+
+namespace panal::git {
+
+namespace {
+
+constexpr size_t kMaxGitJobBytes = 16 << 20;
+
+// Deploys one directory. It has no terminal, so a question ends it.
+class UnattendedDeployer {
+ public:
+  explicit UnattendedDeployer(const GitDeployRequest& request)
+      : request_(request),
+        checkout_("/git/" + request.repository.name(), request.repository.url, request.commit, request.time),
+        project_(make_project_options(checkout_, request.directory, request.options)) {}
+
+  GitDeployResponse run() && {
+    const Result<> sent = deploy();
+    out_.inputs = list_inputs();
+    if (sent) return std::move(out_);
+
+    const Error& error = sent.error();
+    const bool may_pass = error.is(compose::kAbsentResource) || error.code == Code::kUnavailable ||
+                          error.code == Code::kTimeout;
+    out_.outcome = !out_.questions.empty() ? GitOutcome::kQuestion
+                   : may_pass              ? GitOutcome::kWaiting
+                                           : GitOutcome::kRefused;
+    out_.error = to_utf8(error.message);
+    for (size_t at = 0; (at = out_.error.find(checkout_.root + "/")) != std::string::npos;)
+      out_.error.erase(at, checkout_.root.size() + 1);
+    return std::move(out_);
+  }
+
+ private:
+  std::vector<std::string> list_inputs() const {
+    std::vector<std::string> inputs = checkout_.inputs();
+    if (!checkout_.has_all_inputs()) inputs.push_back(request_.directory);
+    return inputs;
+  }
+
+  Result<> ask(const std::vector<std::string>& questions) {
+    for (const std::string& question : questions)
+      if (std::ranges::count(request_.answers.accepted, question) == 0) out_.questions.push_back(question);
+    return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
+  }
+
+  // The directory gives a project its name, so a new one may be an earlier one that was moved.
+  Result<> confirm_name(const std::string& name) {
+    const std::vector<std::string> earlier =
+        request_.owned_name.empty() ? request_.gone_names : std::vector{request_.owned_name};
+    if (earlier.empty() || std::ranges::count(earlier, name) > 0 || request_.answers.accepts_all) return {};
+    return ask({fmt::format(
+        "{} is a new project with empty volumes, and {} keeps running beside it. If it is the same "
+        "project, keep its name with \"name:\" in the Compose file instead.",
+        name, join(earlier, ", "))});
+  }
+
+  Result<compose::Context> connect() const {
+    client::Config config = client::Config::load("");
+    if (!request_.options.registry_auth.empty()) {
+      TRY(config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
+    }
+    const client::ConnectionOptions connection{.host = std::string("unix://") + kSandboxSocket};
+    TRY(client::Address address, client::resolve_address(config, connection));
+    return compose::Context{client::Client(std::move(address), {}, ""), config, /*bin_dir=*/"", connection};
+  }
+
+  Result<> deploy() {
+    TRYV(make_dirs(request_.private_dir + "/root"));
+    TRYV(enter_sandbox(request_.private_dir + "/root", request_.root, checkout_.root,
+                       request_.private_dir + "/" + kGitSocketName));
+    TRY(const compose::Context ctx, connect());
+    (void)checkout_.examine(project_.load);  // The deployer decides whether the project loads.
+    TRY(const compose::ProjectLocation location, locate_in_checkout(project_));
+    const auto announce = [&](const std::string& deployment) -> Result<> {
+      TRYV(ctx.client.post(kGitAnnouncementPath,
+                           to_json(GitAnnouncement{location.name, deployment, list_inputs()})));
+      out_.outcome = deployment.empty() ? GitOutcome::kSucceeded : GitOutcome::kOpen;
+      return {};
+    };
+    TRYV(announce(""));
+
+    project_.accepts_all = request_.answers.accepts_all;
+    project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
+    project_.default_node = request_.options.node_id;
+    project_.asks_before_takeover = location.name != request_.owned_name;
+    project_.before_sending = announce;
+    project_.is_changed_file = [this](const std::string& path) {
+      return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
+        return is_within("/" + path, clean_absolute_path(unchanged));
+      });
+    };
+    TRYV(confirm_name(location.name));
+    const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
+                                         .atomic = compose::Atomic::kUnattended,
+                                         .shows_progress = false};
+    TRYV(deploy::deploy_project(ctx, location, project_, options));
+    return {};
+  }
+
+  const GitDeployRequest& request_;
+  deploy::Checkout checkout_;
+  deploy::ProjectOptions project_;
+  GitDeployResponse out_;
+};
+
+}  // namespace
+
+int run_git_agent(std::span<const std::string> arguments) {
+  return cli::run_daemon_job(kMaxGitJobBytes, [arguments](const std::string& text) -> Result<std::string> {
+    if (!arguments.empty() && arguments[0] == "deploy") {
+      TRY(const auto request, decode_json<GitDeployRequest>(text));
+      return encode_json(UnattendedDeployer(request).run());
+    }
+    TRY(const auto request, decode_json<GitFetchRequest>(text));
+    const rlimit file_size{kMaxCheckoutBytes, kMaxCheckoutBytes};
+    (void)::setrlimit(RLIMIT_FSIZE, &file_size);  // It fails only if the limit is lower already.
+    return encode_json(fetch_repository(request));
+  });
+}
+
+}  // namespace panal::git

@@ -1,0 +1,10 @@
+// Marks the errors that the same files may not cause later.
+#pragma once
+#include "base/result.h"
+
+namespace panal::compose {
+
+// An image cannot be pulled, or an external network, volume, secret or config does not exist.
+inline constexpr ErrorReason kAbsentResource{"absent resource"};
+
+}  // namespace panal::compose

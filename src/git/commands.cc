@@ -1,0 +1,296 @@
+#include "git/commands.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "git/decisions.h"
+#include "store/user_objects.h"
+
+namespace panal::git {
+
+static constexpr size_t kSourceIdLength = 8;
+
+// ---- Setup
+
+template <class T>
+static void replace_if_given(T& stored, const T& given) {
+  if (given != T{}) stored = given;
+}
+
+static void merge_options(GitDeployOptions& stored, const GitDeployOptions& given) {
+  replace_if_given(stored.name, given.name);
+  replace_if_given(stored.files, given.files);
+  replace_if_given(stored.env_files, given.env_files);
+  replace_if_given(stored.profiles, given.profiles);
+  replace_if_given(stored.node_id, given.node_id);
+  replace_if_given(stored.has_no_home, given.has_no_home);
+  replace_if_given(stored.pulls, given.pulls);
+  replace_if_given(stored.timeout_seconds, given.timeout_seconds);
+  replace_if_given(stored.user, given.user);
+  replace_if_given(stored.registry_auth, given.registry_auth);
+  for (const std::string& name : given.removed_variables) {
+    stored.variables.erase(name);
+    if (std::ranges::count(stored.removed_variables, name) == 0) stored.removed_variables.push_back(name);
+  }
+  for (const auto& [name, value] : given.variables) {
+    stored.variables[name] = value;
+    std::erase(stored.removed_variables, name);
+  }
+}
+
+static std::string find_source_id(const GitSettings& settings, const GitAddress& address) {
+  for (const auto& [id, source] : settings.sources)
+    if (source.address.repository.url == address.repository.url &&
+        source.address.pattern == address.pattern && source.address.repository.ref == address.repository.ref)
+      return id;
+  return "";
+}
+
+static std::string find_source_id(const GitSettings& settings, const GitAddress& address,
+                                  const GitFollowRequest& request) {
+  const std::string id = find_source_id(settings, address);
+  return id.empty() && settings.sources.contains(request.source) ? request.source : id;
+}
+
+// The other options only affect later deployments.
+static auto inputs_among(const GitDeployOptions& options) {
+  return std::tuple(options.name, options.files, options.env_files, options.profiles, options.variables,
+                    options.removed_variables, options.has_no_home, options.user);
+}
+
+static GitSource merge_source(const GitSettings& settings, const GitAddress& address,
+                              const GitFollowRequest& request, const std::string& local_node_id) {
+  const std::string id = find_source_id(settings, address, request);
+  GitSource source = id.empty() ? GitSource{.options = {.node_id = local_node_id}} : settings.sources.at(id);
+  const auto before = inputs_among(source.options);
+  source.address = address;
+  for (const auto* patterns : {&request.excludes, &request.removed_excludes})
+    for (const std::string& pattern : *patterns) std::erase(source.excludes, clean_path(pattern));
+  for (const std::string& pattern : request.excludes) source.excludes.push_back(clean_path(pattern));
+  merge_options(source.options, request.options);
+  if (inputs_among(source.options) != before) ++source.generation;
+  return source;
+}
+
+static Result<> check_source(const ObjectTable& objects, const GitSource& source, const std::string& token) {
+  const GitRepository& repository = source.address.repository;
+  if (!token.empty() && !repository.url.starts_with("http"))
+    return fail(Code::kInvalid, "a token needs an https:// URL");
+  if (token.find_first_of(std::string_view("\r\n\0", 3)) != token.npos)
+    return fail(Code::kInvalid, "a token is one line of text");
+  if (!source.options.name.empty() && source.address.pattern.find_first_of("*?") != std::string::npos)
+    return fail(Code::kInvalid, "--project-name needs one directory, and not a pattern");
+  if (source.options.user.empty()) return {};
+
+  UserCache users;
+  TRYV(users.update(objects));
+  const ApiUser* user = users.users().find(source.options.user);
+  if (!user) return fail(Code::kNotFound, "no such user: " + source.options.user);
+  if (user->role == UserRole::kRead)
+    return fail(Code::kInvalid, "the user " + user->name + " may not deploy");
+  if (user->role == UserRole::kDeploy && !source.options.has_no_home)
+    return fail(Code::kInvalid,
+                "containers on a node need an admin: add --swarm to deploy only swarm services");
+  return {};
+}
+
+static bool is_followed(const GitSettings& settings, const std::string& url) {
+  return std::ranges::any_of(
+      settings.sources, [&url](const auto& entry) { return entry.second.address.repository.url == url; });
+}
+
+// A login without a source waits for its key to be added to the server.
+static void put_login(GitSettings& settings, const std::string& url, const GitLogin& login) {
+  if (settings.logins.size() >= 2 * kMaxGitSources)
+    std::erase_if(settings.logins,
+                  [&settings](const auto& entry) { return !is_followed(settings, entry.first); });
+  settings.logins[url] = login;
+}
+
+static Result<> put_source(ObjectEdit& objects, const Stacks& stacks, GitSettings settings,
+                           const std::string& id, const GitSource& source) {
+  settings.sources[id] = source;
+  if (settings.sources.size() > kMaxGitSources)
+    return fail(Code::kConflict, fmt::format("a swarm follows at most {} sources", kMaxGitSources));
+  if (encode_json(source).size() > kMaxGitSourceBytes)
+    return fail(Code::kTooLarge, fmt::format("a source's options exceed {} KiB", kMaxGitSourceBytes >> 10));
+  objects.put(settings);
+  for (Project& project : read_projects(objects)) {
+    if (project.source != id) continue;
+    project.is_retry_due |= project.has_outcome(GitOutcome::kRefused);
+    if (is_changed_by_hand(project, stacks)) project.last->generation = source.generation;
+    write_project(objects, project);
+    if (is_excluded_directory(project.directory, source.excludes)) objects.remove(project.id());
+  }
+  // The same commit may have other projects now.
+  SourceStates states = read_states(objects);
+  states.sources.erase(id);
+  objects.put(states);
+  return request_sync(objects);
+}
+
+Task<Result<GitFollowResponse>> follow(Host& host, std::string local_node_id, std::string unique_id,
+                                       GitFollowRequest request, CancelToken& cancel) {
+  CO_TRY(const GitAddress address, parse_git_address(request.address));
+  CO_TRYV(co_await host.catch_up());
+  CO_TRY(GitSettings known, read_stored<GitSettings>(host.objects()));
+  const GitSource source = merge_source(known, address, request, local_node_id);
+  CO_TRYV(check_source(host.objects(), source, request.token));
+
+  const std::string& url = address.repository.url;
+  GitFetchRequest fetch{repository_of(source), known.logins[url], /*is_setup=*/true};
+  replace_if_given(fetch.login.token, request.token);
+  if (request.resets_host_key) fetch.login.known_hosts.clear();
+  const GitFetchResponse head = co_await host.look_up(fetch, cancel);
+  GitFollowResponse response{.user = source.options.user, .error = head.error};
+  if (fetch.login.known_hosts.empty()) response.pinned_host_key = trim(head.login.known_hosts);
+  // A server that has shown its key has been reached.
+  if (!head.error.empty() && head.login.known_hosts.empty()) co_return fail(Code::kInvalid, head.error);
+  if (head.error.empty()) {
+    CO_TRY(const CheckoutPtr checkout, co_await host.fetch({fetch.repository, head.login}, cancel));
+    if (find_project_directories(checkout->tree, source).empty())
+      response.error = no_project_error(source).message;
+  } else {
+    response.public_key = head.login.public_key;
+  }
+
+  CO_TRYV(co_await host.edit([&](ObjectEdit& objects) -> Result<> {
+    TRY(GitSettings settings, objects.get<GitSettings>());
+    if (response.error.empty() || address.repository.uses_ssh()) {
+      put_login(settings, url, head.login);
+      objects.put(settings);
+    }
+    if (!response.error.empty()) return {};
+    response.id = find_source_id(settings, address, request);
+    if (response.id.empty()) response.id = unique_id.substr(0, kSourceIdLength);
+    return put_source(objects, host.stacks(), settings, response.id,
+                      merge_source(settings, address, request, local_node_id));
+  }));
+  if (!response.error.empty() && response.public_key.empty()) co_return fail(Code::kNotFound, response.error);
+  co_return response;
+}
+
+// ---- Other commands
+
+static Result<GitSettings> read_followed(const ObjectEdit& objects) {
+  TRY(GitSettings settings, objects.get<GitSettings>());
+  if (!settings.sources.empty()) return settings;
+  return fail(Code::kNotFound, "the swarm follows no repository: run \"panal deploy --follow URL\"");
+}
+
+namespace {
+
+struct Target {
+  std::string source;
+  std::optional<Project> project = {};  // unset: all of the source
+  bool has(const Project& other) const {
+    return project ? other.id() == project->id() : other.source == source;
+  }
+};
+
+}  // namespace
+
+static Result<Target> find_target(const ObjectEdit& objects, const GitSettings& settings,
+                                  const std::string& text) {
+  if (settings.sources.contains(text)) return Target{text};
+  if (const auto address = parse_git_address(text); address && !find_source_id(settings, *address).empty())
+    return Target{find_source_id(settings, *address)};
+
+  std::vector<Project> found = read_projects(objects);
+  const auto is_exact = [&text](const Project& project) {
+    return project.source + ":" + project.directory == text;
+  };
+  std::erase_if(found, [&](const Project& project) {
+    return text.empty() || project.is_void() ||
+           (project.display_name() != text && project.directory != text && !is_exact(project));
+  });
+  if (found.size() == 1) return Target{found[0].source, found[0]};
+  if (found.empty())
+    return fail(Code::kNotFound,
+                "no such project or source: " + text.substr(0, 128) + "; \"panal git ls\" lists them");
+  return fail(Code::kConflict,
+              fmt::format("several projects are called {}: write SOURCE:DIRECTORY, such as {}:{}", text,
+                          found[0].source, found[0].directory));
+}
+
+Result<> request_sync(ObjectEdit& objects) {
+  TRY(GitSettings settings, read_followed(objects));
+  ++settings.sync_count;
+  objects.put(settings);
+  retry_waiting_projects(objects);
+  return {};
+}
+
+Result<> request_redeployment(ObjectEdit& objects, const GitTargetRequest& request) {
+  TRY(GitSettings settings, read_followed(objects));
+  TRY(Target target, find_target(objects, settings, request.target));
+  if (!target.project) return fail(Code::kInvalid, request.target + " is a source: name one of its projects");
+  Project& project = *target.project;
+  if (project.is_paused || settings.sources[project.source].is_paused)
+    return fail(Code::kConflict, request.target + " is paused: run \"panal git resume\" first");
+  if (!project.gone_commit.empty())
+    return fail(Code::kConflict, "the repository no longer has " + request.target);
+
+  ++project.request_count;
+  project.answers.accepts_all |= request.answers.accepts_all;
+  for (const std::string& question : request.answers.accepted)
+    if (project.last && std::ranges::count(project.last->questions, question) > 0)
+      project.answers.accepted.push_back(question);
+  write_project(objects, project);
+  ++settings.sync_count;
+  objects.put(settings);
+  return {};
+}
+
+Result<> set_following(ObjectEdit& objects, const std::string& text, Following following) {
+  TRY(GitSettings settings, read_followed(objects));
+  const bool pauses = following == Following::kPaused;
+  std::optional<Target> target;
+  if (!text.empty()) {
+    TRY(target, find_target(objects, settings, text));
+  }
+  if (target && target->project && !pauses && settings.sources[target->source].is_paused)
+    return fail(Code::kConflict,
+                "the whole source is paused: run \"panal git resume " + target->source + "\"");
+
+  for (auto& [id, source] : settings.sources)
+    if (!target || (id == target->source && !target->project)) source.is_paused = pauses;
+  // A project that was paused by name stays so when its source resumes.
+  if (target && target->project) {
+    target->project->is_paused = pauses;
+    write_project(objects, *target->project);
+  }
+  objects.put(settings);
+  return pauses ? Result<>{} : request_sync(objects);
+}
+
+Result<> stop_following(ObjectEdit& objects, const std::string& text) {
+  TRY(GitSettings settings, read_followed(objects));
+  TRY(const Target target, find_target(objects, settings, text));
+  for (Project& project : read_projects(objects)) {
+    // Its name may be free now.
+    project.is_retry_due |= project.has_outcome(GitOutcome::kRefused) && project.name.empty();
+    write_project(objects, project);
+    if (target.has(project)) objects.remove(project.id());
+  }
+
+  GitSource& source = settings.sources[target.source];
+  SourceStates states = read_states(objects);
+  if (!target.project || target.project->directory == source.address.pattern) {
+    const std::string url = source.address.repository.url;
+    settings.sources.erase(target.source);
+    states.sources.erase(target.source);
+    if (!is_followed(settings, url)) settings.logins.erase(url);
+  } else if (target.project->gone_commit.empty()) {
+    source.excludes.push_back(target.project->directory);
+  }
+  objects.put(settings);
+  objects.put(states);
+  if (settings.sources.empty()) objects.remove(SourceStates::kObjectId);
+  if (settings.sources.empty() && settings.logins.empty()) objects.remove(GitSettings::kObjectId);
+  return {};
+}
+
+}  // namespace panal::git
