@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "sim/backups/scenario.h"
 #include "sim/engine/scenario.h"
+#include "sim/git/scenario.h"
 #include "sim/membership/scenario.h"
 #include "sim/paths/scenario.h"
 #include "sim/projects/scenario.h"
@@ -30,7 +31,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--backups | --deployments | --engine | --membership | --paths | --projects | --volumes] "
+    "usage: sim [--backups | --deployments | --engine | --git | --membership | --paths | --projects | "
+    "--volumes] "
     "[--seed N] "
     "[--seeds COUNT] "
     "[--minutes M] "
@@ -38,7 +40,17 @@ constexpr const char* kUsage =
     "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kBackups, kDeployments, kEngine, kMembership, kPaths, kProjects, kVolumes };
+enum class Simulator {
+  kCluster,
+  kBackups,
+  kDeployments,
+  kEngine,
+  kGit,
+  kMembership,
+  kPaths,
+  kProjects,
+  kVolumes
+};
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -83,6 +95,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.simulator = Simulator::kDeployments;
     } else if (arg == "--engine") {
       options.simulator = Simulator::kEngine;
+    } else if (arg == "--git") {
+      options.simulator = Simulator::kGit;
     } else if (arg == "--membership") {
       options.simulator = Simulator::kMembership;
     } else if (arg == "--paths") {
@@ -136,6 +150,7 @@ void on_crash(void (*handler)(int)) {
 std::string run_seed(const Options& options, uint64_t seed) {
   if (options.simulator == Simulator::kBackups) return panal::backup_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
+  if (options.simulator == Simulator::kGit) return panal::git_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;
   const panal::sim::RunOptions run_options{.verbose = options.verbose,
