@@ -53,6 +53,9 @@ Result<> check_repository_flags(const Args& args) {
   for (const Flag& flag : kRepositoryDeploy)
     if (args.has(flag.name) && !names_repository(args))
       return fail(Code::kInvalid, "--" + std::string(flag.name) + " needs the URL of a Git repository");
+  if (args.get_bool("follow") && args.get_bool("pull"))
+    return fail(Code::kInvalid,
+                "--follow deploys only commits: to update the images once, use --pull without it");
   if (args.has("user") && (!args.get_bool("follow") || args.get("user").empty()))
     return fail(Code::kInvalid, "--user needs a name, and --follow");
   return {};

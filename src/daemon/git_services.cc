@@ -13,7 +13,7 @@
 namespace panal {
 
 static constexpr Duration kGitLookupTimeout = 30s, kGitFetchTimeout = 10min, kGitPreparationTimeout = 2h;
-static constexpr size_t kKeptGitOutputBytes = 4096;
+static constexpr size_t kKeptGitOutputBytes = 4096, kKeptGitOutputLines = 20;
 
 GitServices::GitServices(AsioLoop& loop, const DaemonOptions& options, Api& api, ObjectStore& objects,
                          const std::string& program_dir)
@@ -142,11 +142,12 @@ static Task<void> serve_announcement(HttpExchange& http, const git::Host::Announ
 }
 
 // A build or a pull prints its cause, and its error names only the service.
-static std::string find_printed_cause(const std::string& output) {
-  std::string cause;
-  for (const std::string& line : split(output, '\n'))
-    if (lower(line).starts_with("error")) cause = ": " + to_utf8(trim(line));
-  return cause;
+static void add_printed_cause(const std::string& output, GitDeployResponse& response) {
+  std::vector<std::string> lines = split(to_utf8(trim(output)), '\n');
+  if (response.error.empty() || lines.empty() || !lower(lines.back()).starts_with("error")) return;
+  response.error += ": " + lines.back();
+  response.output.assign(lines.end() - static_cast<ptrdiff_t>(std::min(lines.size(), kKeptGitOutputLines)),
+                         lines.end() - 1);
 }
 
 Task<Result<GitDeployResponse>> GitServices::run_deployment(GitDeployRequest request, Announce announce,
@@ -171,7 +172,7 @@ Task<Result<GitDeployResponse>> GitServices::run_deployment(GitDeployRequest req
   co_await server.join();
   CO_TRYV(text);
   CO_TRY(GitDeployResponse response, decode_json<GitDeployResponse>(*text));
-  if (!response.error.empty()) response.error += find_printed_cause(output);
+  add_printed_cause(output, response);
   co_return response;
 }
 

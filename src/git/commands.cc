@@ -26,7 +26,6 @@ static void merge_options(GitDeployOptions& stored, const GitDeployOptions& give
   replace_if_given(stored.profiles, given.profiles);
   replace_if_given(stored.node_id, given.node_id);
   replace_if_given(stored.has_no_home, given.has_no_home);
-  replace_if_given(stored.pulls, given.pulls);
   replace_if_given(stored.timeout_seconds, given.timeout_seconds);
   replace_if_given(stored.user, given.user);
   replace_if_given(stored.registry_auth, given.registry_auth);

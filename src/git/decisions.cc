@@ -263,10 +263,14 @@ static Result<> claim_name(ObjectEdit& objects, Project& project, const GitAnnou
                            (other.name == announcement.name && !other.has_outcome(GitOutcome::kRefused));
     if (other.id() == project.id() || !has_claim) continue;
     if (other.gone_commit.empty())
-      return fail(Code::kConflict,
-                  fmt::format("the project {} comes from the directory \"{}\" of the source {}: give one of "
-                              "them another name, with \"name:\" in its Compose file",
-                              announcement.name, other.directory, other.source));
+      return fail(
+          Code::kConflict,
+          fmt::format(
+              "the project {0} comes from the directory \"{1}\" of the source {2}. If it has moved, run "
+              "\"panal git rm {2}:{3}\". Otherwise, give this one another name, with \"name:\" in its "
+              "Compose file",
+              announcement.name, other.directory.empty() ? "." : other.directory, other.source,
+              other.directory));
     if (!announcement.deployment.empty()) objects.remove(other.id());
   }
   project.name = announcement.name;
@@ -310,6 +314,7 @@ Result<> record_response(ObjectEdit& objects, const Stacks& stacks, const Run& r
   end_attempt(project, response.outcome, response.error, now);
   Attempt& attempt = *project.last;
   attempt.questions = response.questions;
+  attempt.output = response.output;
   const bool is_same_end = before && before->outcome == attempt.outcome &&
                            (before->message == attempt.message || before->versions == attempt.versions);
   if (is_same_end) attempt.first_commit = before->first_commit;

@@ -27,7 +27,7 @@ struct Attempt {
   GitTree versions = {};
   GitOutcome outcome = GitOutcome::kOpen;
   std::string message = {};
-  std::vector<std::string> questions = {};
+  std::vector<std::string> questions = {}, output = {};
   std::string deployment = {};
   bool is_repetition = false;     // A change of the leader has interrupted the one before it.
   std::string first_commit = {};  // Since this one, all attempts have ended with the same message.
@@ -84,6 +84,7 @@ void fields(A& a, Attempt& attempt) {
   a("Outcome", attempt.outcome);
   a.opt("Message", attempt.message);
   a.opt("Questions", attempt.questions);
+  a.opt("Output", attempt.output);
   a.opt("Deployment", attempt.deployment);
   a.opt("Repetition", attempt.is_repetition);
   a.opt("FirstCommit", attempt.first_commit);

@@ -50,6 +50,7 @@ static GitProjectStatus describe_project(const Project& project, const GitSource
     status.message = join(status.questions, " ");
   } else if (status.needs_attention()) {
     status.message = project.last->message;
+    if (status.state == GitProjectState::kFailed) status.output = project.last->output;
   }
   return status;
 }
@@ -141,7 +142,9 @@ static Problem undeployed_problem(const Project& project, const std::string& tar
       .object = commit_object(attempt.first_commit, project),
       .since = attempt.ended};
   if (attempt.outcome == GitOutcome::kWaiting)
-    problem.fix = "Provide what is missing, or push a commit that fixes it. The swarm keeps trying.";
+    problem.fix =
+        "Provide what is missing, or push a commit that fixes it. The swarm keeps trying. A private image "
+        "needs `panal deploy --follow --with-registry-auth`.";
   if (attempt.outcome == GitOutcome::kQuestion) {
     problem.message =
         fmt::format("Commit {} needs your consent for the project {}. {}", short_commit(attempt.commit),
@@ -211,8 +214,9 @@ void check_sources(const Host& host, WallTime now, DoctorReport& report) {
           {.kind = ProblemKind::kGitRepository,
            .message = fmt::format("No commit of {} is deployed: {}", source.address.to_string(),
                                   as_sentence(state.error)),
-           .fix = "Make the repository reachable from the leader. To replace a token, run `panal deploy "
-                  "--follow` again with --token-file.",
+           .fix = "Make the repository reachable from the leader. For another token or branch, run `panal "
+                  "deploy --follow` again. To stop following it, run `panal git rm " +
+                  id + "`.",
            .commands = {"panal git sync"},
            .object = "repository/" + source.address.repository.name() + "/" + id,
            .since = state.error_since});

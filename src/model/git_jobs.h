@@ -65,6 +65,7 @@ struct GitDeployResponse {
   GitOutcome outcome = GitOutcome::kRefused;
   std::string error = {};
   std::vector<std::string> questions = {}, inputs = {};
+  std::vector<std::string> output = {};  // the last lines of a failed build or pull, which the daemon adds
 };
 
 template <class A>

@@ -41,7 +41,7 @@ struct GitDeployOptions {
   std::map<std::string, std::string> variables = {};
   std::vector<std::string> removed_variables = {};
   std::string node_id = {};  // the home of a project that has none yet
-  bool has_no_home = false, pulls = false;
+  bool has_no_home = false;
   int64_t timeout_seconds = 0;
   std::string user = {};           // empty: full access
   std::string registry_auth = {};  // the member `auths` of config.json
@@ -116,7 +116,6 @@ void fields(A& a, GitDeployOptions& options) {
   a.opt("RemovedVariables", options.removed_variables);
   a.opt("NodeID", options.node_id);
   a.opt("Swarm", options.has_no_home);
-  a.opt("Pull", options.pulls);
   a.opt("Timeout", options.timeout_seconds);
   a.opt("User", options.user);
   a.opt("RegistryAuth", options.registry_auth);

@@ -46,6 +46,7 @@ struct GitProjectStatus {
   GitProjectState state = GitProjectState::kUnknown;
   std::string message = {};
   std::vector<std::string> questions = {};
+  std::vector<std::string> output = {};  // of a failed build; only for those who may read its logs
   std::vector<GitDeployment> deployments = {};
 
   bool is_busy() const { return state == GitProjectState::kPending || state == GitProjectState::kDeploying; }
@@ -85,6 +86,7 @@ void fields(A& a, GitProjectStatus& project) {
   a("State", project.state);
   a("Message", project.message);
   a.opt("Questions", project.questions);
+  a.opt("Output", project.output);
   a.opt("Deployments", project.deployments);
 }
 template <class A>

@@ -16,7 +16,10 @@ static Task<Result<>> handle_git_status(ApiDeps& deps, Call& call) {
   if (!call.request().flag("quick") && deps.git->objects().contains(GitSettings::kObjectId))
     report = co_await deps.problems->list();
   CO_TRY(GitStatus status, git::read_status(*deps.git, report));
-  if (const access::Rights rights = rights_of(deps, call.user); !rights.sees_all_stacks()) {
+  const access::Rights rights = rights_of(deps, call.user);
+  for (GitProjectStatus& project : status.projects)
+    if (!rights.owns(project.stack)) project.output.clear();
+  if (!rights.sees_all_stacks()) {
     std::erase_if(status.projects,
                   [&rights](const GitProjectStatus& project) { return !rights.sees(project.stack); });
     std::erase_if(status.sources, [&status](const GitSourceStatus& source) {

@@ -108,7 +108,10 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
   add_site_rows(reports.ingress, index_route_containers(deps.containers), deps.loop.wall_now(), status);
 
   status.git_projects = git::read_status(*deps.git, status.report).value_or(GitStatus{}).projects;
-  for (GitProjectStatus& project : status.git_projects) project.deployments.clear();
+  for (GitProjectStatus& project : status.git_projects) {
+    project.deployments.clear();
+    project.output.clear();
+  }
 
   // Both may have to wait for another node.
   ProtectionStatus alerts;

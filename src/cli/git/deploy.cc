@@ -47,7 +47,6 @@ Result<GitFollowRequest> read_source_flags(const cli::Args& args, const deploy::
                                       .variables = flags.set_variables,
                                       .removed_variables = flags.removed_variables,
                                       .has_no_home = flags.has_no_home,
-                                      .pulls = flags.pulls,
                                       .timeout_seconds = options.timeout.count(),
                                       .user = args.get("user")},
                           .removed_excludes = args.get_list("exclude-rm"),
@@ -75,6 +74,7 @@ class TemporaryDirectory {
 Result<int> deploy_directory(const compose::Context& ctx, deploy::ProjectOptions project,
                              const deploy::ProjectOptions& flags, const compose::DeployOptions& options) {
   project.node = flags.node;
+  project.pulls = flags.pulls;
   project.is_dry_run = flags.is_dry_run;
   project.accepts_all = flags.accepts_all;
   TRY(const compose::ProjectLocation location, locate_in_checkout(project));

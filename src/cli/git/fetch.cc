@@ -152,7 +152,8 @@ class RepositoryFetcher {
       return name;
     }
     return fail(Code::kNotFound, ref.empty() ? "the repository is empty, or has no default branch"
-                                             : "the repository has no branch or tag " + ref);
+                                             : "the repository has no branch or tag " + ref +
+                                                   ", and a commit needs its full ID");
   }
 
   // A small pack can expand to any size.

@@ -43,8 +43,9 @@ class ProjectWait {
     const std::string line =
         fmt::format("{}: {} at {}{}{}", project.name, name_of(project.state), short_commit(project.commit),
                     project.message.empty() ? "" : ": ", project.message);
-    if (std::exchange(reported_[project.source + project.directory], line) != line)
-      cli::print_escaped_line(line);
+    if (std::exchange(reported_[project.source + project.directory], line) == line) return;
+    cli::print_escaped_line(line);
+    for (const std::string& printed : project.output) cli::print_escaped_line("  " + printed);
   }
 
   Result<> read_status(client::GitApi::Detail detail) {

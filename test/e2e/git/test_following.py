@@ -228,6 +228,10 @@ class SharedStateTest(GitCase):
         self.repository.push({"apps/site/Dockerfile": "FROM alpine\nCOPY Dockerfile /built\n"})
         self.sync().check()
         self.manager.exec("site-web-1", "ls", "/built").check()
+        self.repository.push({"apps/site/Dockerfile": "FROM alpine\nRUN echo line$((40+2)); exit 2\n"})
+        self.assertIn("line42", self.sync().out)
+        self.assertNotIn(b"line42", self.manager.api("GET", "/panal/status").expect().body)
+        self.assertFails(self.follow("--pull"), "--pull without it")
 
 
 class ServerTest(GitCase):
