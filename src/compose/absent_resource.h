@@ -4,7 +4,8 @@
 
 namespace panal::compose {
 
-// An image cannot be pulled, or an external network, volume, secret or config does not exist.
+// An image cannot be pulled, an external network, volume, secret or config does not exist, or a name or port
+// is not free.
 inline constexpr ErrorReason kAbsentResource{"absent resource"};
 
 }  // namespace panal::compose

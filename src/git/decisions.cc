@@ -217,6 +217,13 @@ std::vector<std::string> list_gone_names(const ObjectEdit& objects, const Run& r
   return names;
 }
 
+std::vector<std::string> list_removed_files(const Run& run) {
+  GitTree earlier = run.project.deployed;
+  if (run.project.last) earlier.merge(GitTree(run.project.last->versions));
+  std::erase_if(earlier, [&run](const auto& file) { return run.checkout->tree.contains(file.first); });
+  return list_changed_files(earlier, {});
+}
+
 std::vector<std::string> list_unchanged_files(const Run& run) {
   std::vector<std::string> paths;
   if (!run.project.last) return paths;

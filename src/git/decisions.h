@@ -40,6 +40,7 @@ struct Run {
   CheckoutPtr checkout;
 };
 std::vector<std::string> list_gone_names(const ObjectEdit& objects, const Run& run);
+std::vector<std::string> list_removed_files(const Run& run);
 std::vector<std::string> list_unchanged_files(const Run& run);
 // Whether a run that has announced no deployment has become pointless. `inputs` are those that it has named,
 // and `checkout` is the source's newest one, or null.

@@ -170,6 +170,7 @@ Task<Result<>> Poller::deploy(TermPtr term, Job& job) {
                              .owned_name = run.project.owned_name,
                              .gone_names = list_gone_names(ObjectEdit(host_.objects()), run),
                              .unchanged_files = list_unchanged_files(run),
+                             .removed_files = list_removed_files(run),
                              .answers = run.project.answers},
                             announce, job.cancel);
   term->cancel.remove_callback(&job);

@@ -212,7 +212,7 @@ void check_sources(const Host& host, WallTime now, DoctorReport& report) {
     if (const GitSource& source = settings->sources[id]; !state.error.empty() && !source.is_paused)
       report.problems.push_back(
           {.kind = ProblemKind::kGitRepository,
-           .message = fmt::format("No commit of {} is deployed: {}", source.address.to_string(),
+           .message = fmt::format("No new commit of {} is deployed: {}", source.address.to_string(),
                                   as_sentence(state.error)),
            .fix = "Make the repository reachable from the leader. For another token or branch, run `panal "
                   "deploy --follow` again. To stop following it, run `panal git rm " +

@@ -31,6 +31,7 @@ struct GitDeployRequest {
   std::vector<std::string> gone_names = {};  // the running projects that the source has lost
   // The inputs of its last success that are the same in this commit. One may stand for a directory.
   std::vector<std::string> unchanged_files = {};
+  std::vector<std::string> removed_files = {};  // the inputs of its last success or attempt that are gone
   GitAnswers answers = {};
   std::string private_dir = {};  // It has the socket.
 };
@@ -95,6 +96,7 @@ void fields(A& a, GitDeployRequest& request) {
   a("OwnedName", request.owned_name);
   a("UnchangedFiles", request.unchanged_files);
   a("GoneNames", request.gone_names);
+  a("RemovedFiles", request.removed_files);
   a("Answers", request.answers);
   a("PrivateDir", request.private_dir);
 }

@@ -15,6 +15,11 @@ static Result<> check_is_plain_file(const std::string& name, std::string_view co
     return fail(Code::kUnsupported, name +
                                         " is encrypted by SOPS, which Panal does not decrypt: keep the plain "
                                         "file only on the node, or store its values with --env");
+  if (content.starts_with(std::string_view("\0GITCRYPT\0", 10)))
+    return fail(
+        Code::kUnsupported,
+        name +
+            " is encrypted by git-crypt, which Panal does not unlock: keep the plain file only on the node");
   if (content.starts_with("version https://git-lfs.github.com/spec/"))
     return fail(Code::kUnsupported, name + " is stored in Git LFS: install git-lfs on each manager");
   return {};
@@ -23,6 +28,7 @@ static Result<> check_is_plain_file(const std::string& name, std::string_view co
 Result<> Checkout::examine(const compose::LoadOptions& options, const compose::ReadFile& read,
                            const std::function<std::string(const std::string&)>& locate) {
   inputs_.clear();
+  loaded_.clear();
   has_all_inputs_ = false;
   const auto add = [&](const std::string& path) {
     const std::string located = locate(clean_absolute_path(path));
@@ -32,8 +38,9 @@ Result<> Checkout::examine(const compose::LoadOptions& options, const compose::R
   Result<> checked;
   const auto project = compose::load_project(options, [&](const std::string& path) {
     Result<std::string> content = read(path);
-    if (const std::string name = add(path); content && checked && !name.empty())
-      checked = check_is_plain_file(name, *content);
+    const std::string name = add(path);
+    if (content) loaded_.insert(name);
+    if (content && checked && !name.empty()) checked = check_is_plain_file(name, *content);
     return content;
   });
   TRYV(checked);

@@ -25,6 +25,9 @@ class Checkout {
   // Whether the last project that it has examined has loaded.
   bool has_all_inputs() const { return has_all_inputs_; }
 
+  // Whether the loader has found the file, in the checkout or at the home.
+  bool has_loaded(const std::string& path) const { return loaded_.contains(path); }
+
   const std::string root, url, commit;
   const int64_t time;  // of the commit, in Unix seconds
 
@@ -33,7 +36,7 @@ class Checkout {
   Result<> examine(const compose::LoadOptions& options, const compose::ReadFile& read,
                    const std::function<std::string(const std::string&)>& locate);
 
-  std::set<std::string> inputs_;
+  std::set<std::string> inputs_, loaded_;
   bool has_all_inputs_ = false;
 };
 

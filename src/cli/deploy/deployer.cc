@@ -84,11 +84,13 @@ class ProjectDeployer {
                   node_name_ + " needs Panal 0.21.0 or later to be the home of a followed project");
     std::vector<std::string> paths;
     std::ranges::copy_if(*preparation_.kept_files, std::back_inserter(paths), project_.is_changed_file);
+    for (const std::string& path : project_.removed_files)
+      if (project_.checkout->has_loaded(path)) paths.push_back(path);
     if (paths.empty()) return {};
-    return confirm_statement(
-        project_, fmt::format("Node {} keeps its own version of {}, so the repository's has no effect. "
-                              "Edit such a file there, or remove it there to use the repository's.",
-                              node_name_, join(paths, ", ")));
+    return confirm_statement(project_,
+                             fmt::format("Node {} keeps its own version of {}, so the commit does not change "
+                                         "that. To follow the repository, remove the file there.",
+                                         node_name_, join(paths, ", ")));
   }
 
   Result<> find_swarm() {

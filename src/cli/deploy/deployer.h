@@ -15,10 +15,11 @@ struct ProjectOptions {
   Ask ask = ask_to_continue;
   Checkout* checkout = nullptr;  // set if the project's directory is in one
 
-  // These four are for a followed repository.
+  // These are for a followed repository.
   std::string default_node = {};      // the ID of the home, if the project has none yet
   bool asks_before_takeover = false;  // of a stack or of containers with the project's name
   std::function<bool(const std::string& path)> is_changed_file = nullptr;  // since the last success
+  std::vector<std::string> removed_files = {};  // the earlier inputs that the commit lacks
   std::function<Result<>(const std::string& deployment_id)> before_sending = nullptr;
 };
 

@@ -97,6 +97,7 @@ class UnattendedDeployer {
     project_.default_node = request_.options.node_id;
     project_.asks_before_takeover = location.name != request_.owned_name;
     project_.before_sending = announce;
+    project_.removed_files = request_.removed_files;
     project_.is_changed_file = [this](const std::string& path) {
       return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
         return is_within("/" + path, clean_absolute_path(unchanged));

@@ -79,6 +79,7 @@ class Preparer {
     TRYV(check_candidate(ctx_, candidate));
     TRYV(check_home_services());
     for (std::string& question : find_questions(ctx_, candidate)) ask(std::move(question));
+    if (request_.is_followed && sent_) ask_about_edited_files();
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
 
     ImageIds images = find_kept_images(ctx_, candidate, out_.warnings);
@@ -104,6 +105,15 @@ class Preparer {
   void ask(std::string question) {
     if (!request_.accepts_all && std::ranges::count(request_.accepted, question) == 0)
       out_.questions.push_back(std::move(question));
+  }
+
+  // A restored node has no record of the files that Panal has written.
+  void ask_about_edited_files() {
+    for (const auto& [path, entry] : sent_->update().files)
+      if (entry.saves_copy && (!request_.may_write || survey_.ledger.files.contains(path)) &&
+          !store_.is_sent_version(path, entry.found))
+        ask(path + " differs on the node, and is replaced. That version is kept as " +
+            store_.name_saved_copy(path, entry.found) + ".");
   }
 
   std::string resolve(const std::string& relative) const {

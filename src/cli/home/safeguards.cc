@@ -7,6 +7,7 @@
 
 #include "base/path.h"
 #include "cli/home/data_safeguards.h"
+#include "compose/absent_resource.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 
@@ -22,32 +23,51 @@ Result<> check_variables(const Candidate& candidate) {
   for (const std::string& name : candidate.content.unset_variables)
     if (!previous || std::ranges::count(previous->unset_variables, name) == 0) missing.push_back(name);
   if (missing.empty()) return {};
+  // A file on the node would hide the sender's.
+  const bool is_tracked =
+      candidate.sent && candidate.request.upload->is_git && candidate.sent->is_sent(".env");
   return fail(
       Code::kInvalid,
-      fmt::format("the project needs {} {}: add each to {}/.env on its node, or pass --env NAME=VALUE; the "
-                  "value may be empty",
+      fmt::format("the project needs {} {}: {}pass --env NAME=VALUE; the value may be empty",
                   missing.size() == 1 ? "the variable" : "the variables", join(missing, ", "),
-                  candidate.survey.directory));
+                  is_tracked ? "" : "add each to " + candidate.survey.directory + "/.env on its node, or "));
 }
 
-// The routing mesh would leave such a port to the container, and the service's tasks would still work.
-Result<> check_swarm_ports_are_free(const compose::Context& ctx, const Candidate& candidate) {
-  if (candidate.content.swarm_services.empty()) return {};
-  TRY(const auto containers, ctx.client.containers().list({}));
+// Returns the name or the port that both need, or an empty string.
+std::string find_contested(const YamlNode& service, bool is_in_swarm, const client::ContainerSummary& other) {
+  if (const std::string name = service.text_of("container_name");
+      !name.empty() &&
+      (std::ranges::count(other.names, name) > 0 || std::ranges::count(other.names, "/" + name) > 0))
+    return "has the name " + name;
+  for (const YamlNode& port : compose::field_or_empty(service, "ports").items)
+    for (const client::ContainerPort& used : other.ports) {
+      const std::string address = port.text_of("host_ip");
+      const bool overlaps =
+          is_in_swarm ? port.text_of("mode") != "host" : address.empty() || address == used.ip;
+      if (overlaps && used.host_port != 0 && used.protocol == port.text_of("protocol") &&
+          parse_int(port.text_of("published")) == used.host_port)
+        return fmt::format("publishes port {}", used.host_port);
+    }
+  return "";
+}
+
+// The routing mesh would leave such a port to the container, and the service's tasks would still work. A
+// followed project also checks its containers, because the same commit may be taking them from another one.
+Result<> check_names_and_ports_are_free(const compose::Context& ctx, const Candidate& candidate) {
+  if (candidate.content.swarm_services.empty() && !candidate.request.is_followed) return {};
+  TRY(const auto containers, ctx.client.containers().list({.all = true}));
   for (const client::ContainerSummary& container : containers) {
     if (candidate.survey.details.contains(container.id) ||
         container.labels.contains("com.docker.swarm.task.id"))
       continue;
-    for (const std::string& service : candidate.content.swarm_services)
-      for (const YamlNode& port :
-           compose::field_or_empty(*candidate.project.find_service(service), "ports").items)
-        for (const client::ContainerPort& used : container.ports)
-          if (port.text_of("mode") != "host" && used.host_port != 0 &&
-              used.protocol == port.text_of("protocol") &&
-              parse_int(port.text_of("published")) == used.host_port)
-            return fail(Code::kConflict,
-                        fmt::format("service {} publishes port {}, which the container {} uses", service,
-                                    used.host_port, container.names.front()));
+    for (const YamlEntry& service : candidate.project.section("services").entries) {
+      const bool is_in_swarm = candidate.places.is_in_swarm(service.key);
+      if (!is_in_swarm && !candidate.request.is_followed) continue;
+      if (const std::string need = find_contested(service.value, is_in_swarm, container); !need.empty())
+        return fail(Code::kConflict, compose::kAbsentResource,
+                    fmt::format("service {} {}, which the container {} uses", service.key, need,
+                                container.names.front()));
+    }
   }
   return {};
 }
@@ -179,7 +199,7 @@ class QuestionFinder {
 
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_variables(candidate));
-  TRYV(check_swarm_ports_are_free(ctx, candidate));
+  TRYV(check_names_and_ports_are_free(ctx, candidate));
   return check_data_is_kept(ctx, candidate);
 }
 

@@ -202,6 +202,28 @@ class SharedStateTest(GitCase):
         self.assertIn("old keeps running beside it", self.sync().out)
         self.assertEqual((containers(self.manager, "named"), containers(self.manager, "new")), ({}, {}))
 
+    def test_a_service_moves_between_projects_in_one_commit(self) -> None:
+        moved = service(container_name="player", ports=["8080:80"])
+        self.repository.push({"apps/a/compose.yaml": compose_file(web=service()), "apps/b/compose.yaml": compose_file(web=service(), player=moved)})
+        self.follow("--yes").check()
+        self.repository.push({"apps/a/compose.yaml": compose_file(web=service(), player=moved), "apps/b/compose.yaml": compose_file(web=service())})
+        self.sync().check()
+        self.assertEqual((sorted(runs(self.manager, "a")), len(self.deployments("a"))), (["a-web-1", "player"], 2))
+
+    def test_a_commit_asks_before_it_replaces_an_edit_or_leaves_an_env_file(self) -> None:
+        self.repository.push({"apps/edited/compose.yaml": SITE, "apps/edited/conf/text": "one", "apps/env/.env": "DEBUG=on\n",
+                              "apps/env/compose.yaml": compose_file(web=service(environment={"DEBUG": "${DEBUG:-off}"}))})
+        self.follow("--yes").check()
+        home = Copy(self.manager, self.manager.data_root + "/projects/home/apps")
+        home.write("edited/conf/text", "mine")
+        self.repository.push({"apps/edited/conf/text": "two", "apps/env/.env": None, "apps/locked/key": "\0GITCRYPT\0data",
+                              "apps/locked/compose.yaml": compose_file(web=service(volumes=["./key:/key:ro"]))})
+        self.assertIn("apps/locked/key is encrypted by git-crypt", self.sync().out)
+        self.assertEqual((self.states(), home.read("edited/conf/text")), ({"edited": "question", "env": "question", "locked": "failed"}, "mine"))
+        os.remove(home.path("env/.env"))
+        self.panal("git", "redeploy", "--yes", "env").check()
+        self.assertIn("DEBUG=off", self.manager.inspect("env-web-1")["Config"]["Env"])
+
     def test_a_repeated_setup_changes_only_what_it_names(self) -> None:
         self.repository.push({f"apps/{name}/compose.yaml": compose_file(web=service(environment={"KEY": "${KEY:-none}"})) for name in "abcd"})
         self.follow("--yes", "--exclude", "c").check()
