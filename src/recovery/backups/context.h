@@ -23,6 +23,9 @@ struct BackupContext {
   void annotate(const BackupSettings& settings, BackupArchive& archive) const;
 };
 
+// A value of BackupState::activity, which managers of different releases compare.
+inline const std::string kExpiryActivity = "expiring old backups";
+
 // Returns the state of the current target. Only the requests outlast a change of the target.
 inline BackupState read_backup_state(const ObjectTable& objects, const std::string& target) {
   // The backups go on without their state. It may have had a failed check, which must still prevent expiry.

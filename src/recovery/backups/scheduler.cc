@@ -201,7 +201,7 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
     if (manifest) edit.put(VolumeBackupTimes::of(*manifest));
     return context_.objects.check_is_leader();
   });
-  phase_ = manifest ? "expiring old backups" : "";
+  phase_ = manifest ? kExpiryActivity : "";
   context_.progress.report(phase_);
   co_await edit_state(settings.target.url, [&](BackupState& state) {
     state.activity = phase_;

@@ -133,6 +133,16 @@ Task<Result<std::optional<VolumeRestoreResult>>> answer_whole_restore(const Back
   co_return answer;
 }
 
+// A backup counts as finished before its expiry, whose prune replaces the packs that a restore would read.
+Task<void> await_expiry(const BackupContext& context, const std::string& target, CancelToken& cancel) {
+  constexpr Duration kPollInterval = 200ms, kMaxWait = 30min;
+  const auto has_ended = [&] {
+    return read_backup_state(context.objects.table(), target).activity != kExpiryActivity;
+  };
+  (void)co_await poll_until(context.loop, kPollInterval, has_ended, kMaxWait,
+                            &cancel);  // The restore may still work.
+}
+
 }  // namespace
 
 Task<Result<ItemsRestoreResult>> restore_volume(const BackupContext& context, BackupSelection selection,
@@ -141,6 +151,7 @@ Task<Result<ItemsRestoreResult>> restore_volume(const BackupContext& context, Ba
   CO_TRY(const auto answer, co_await answer_whole_restore(context, selection));
   if (answer) co_return ItemsRestoreResult{{*answer}};
   CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, std::move(cancel)));
+  co_await await_expiry(context, archive.target().url, *archive.cancel());
   CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
   CO_TRY(BackupItem item, find_item(manifest, selection));
   std::vector<BackupItem> group = find_item_group(manifest, item, context.objects.store());
@@ -218,6 +229,7 @@ Task<Result<VolumeRestoreResult>> restore_file(const BackupContext& context, Bac
 Task<Result<>> dump_from_backup(const BackupContext& context, BackupSelection selection, Sink sink,
                                 Cancel cancel) {
   CO_TRY(BackupArchive archive, co_await open_backups(context, selection.location, std::move(cancel)));
+  co_await await_expiry(context, archive.target().url, *archive.cancel());
   CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
   CO_TRY(const BackupItem item, find_item(manifest, selection));
   Repository repository = archive.repository(item.repository);
