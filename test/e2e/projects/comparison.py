@@ -128,6 +128,9 @@ class Comparison:
         # The first deployment of a running project often changes nothing.
         for _ in range(generator.rng.choice((1, 1, 2, 3) if self.revisions else (0, 0, 1) if self.current else (0,))):
             self.history.append(generator.edit())
+        # The node keeps an env file that differs from the first version that it is sent, so Compose is no oracle for such an edit.
+        if self.current and self.is_remote and not self.revisions:
+            generator.model.dot_env, generator.model.env_value = self.current.model.dot_env, self.current.model.env_value
         if self.current and generator.chance(0.3):
             self.deploy_broken()
         else:
