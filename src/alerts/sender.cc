@@ -137,6 +137,7 @@ void AlertSender::enqueue(const AlertMessage& content, const Incident& incident)
   message.since = incident.since;
   message.time = context_.loop.wall_now();
   log::info("sending an alert", {{"status", std::string(name_of(message.status))}, {"title", message.title}});
+  if (context_.on_alert) context_.on_alert(message);
   for (const AlertChannel& channel : settings_.channels) {
     // A channel learns nothing from a message about its own failure.
     if (incident.problems.size() == 1 && incident.problems.front().object == "alert/" + channel.id) continue;

@@ -19,6 +19,7 @@ struct AlertContext {
   ObjectStore& objects;
   std::function<Task<DoctorReport>()> list_problems;
   std::string hostname;
+  std::function<void(const AlertMessage&)> on_alert = nullptr;
 };
 
 class AlertSender {

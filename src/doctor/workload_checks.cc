@@ -140,16 +140,6 @@ static void advise_on_network_loss(const ContainerFacts& facts, Problem& problem
   }
 }
 
-// While Compose replaces a container, one of the two has a short ID and an underscore before its name.
-static std::string lasting_container_name(const ContainerFacts& container) {
-  constexpr size_t kShortIdLength = 12;
-  const std::string& name = container.name;
-  const bool is_temporary = !container.service.empty() && name.size() > kShortIdLength + 1 &&
-                            name.find_first_not_of("0123456789abcdef") == kShortIdLength &&
-                            name[kShortIdLength] == '_';
-  return is_temporary ? name.substr(kShortIdLength + 1) : name;
-}
-
 // The problem stays while the node is down, because nothing has shown that it has ended.
 static Problem container_problem(const NodeContainer& container, const WorkloadVerdict& verdict) {
   const ContainerFacts& facts = container.facts;
@@ -163,7 +153,7 @@ static Problem container_problem(const NodeContainer& container, const WorkloadV
       .commands = {"panal logs --tail 20 " + name},
       .node = container.node,
       .object = fmt::format("container/{}/{}", container.node_id.empty() ? "host" : container.node_id,
-                            lasting_container_name(facts)),
+                            facts.service.empty() ? facts.name : lasting_compose_name(facts.name)),
       .run_on = container.node};
   if (verdict.reason == WorkloadReason::kPortClosed) {
     const PortFault fault = *find_port_fault(facts);

@@ -46,4 +46,12 @@ DesiredState infer_desired_state(const Container& container, bool stopped_by_use
   return container.state.started_at == WallTime{} ? DesiredState::kNone : DesiredState::kRunning;
 }
 
+std::string lasting_compose_name(const std::string& name) {
+  constexpr size_t kShortIdLength = 12;
+  const bool is_temporary = name.size() > kShortIdLength + 1 &&
+                            name.find_first_not_of("0123456789abcdef") == kShortIdLength &&
+                            name[kShortIdLength] == '_';
+  return is_temporary ? name.substr(kShortIdLength + 1) : name;
+}
+
 }  // namespace panal

@@ -214,4 +214,8 @@ inline bool is_on_none_network(const Container& container) {
   return network_mode(container) == "none" && !container.left_none_network;
 }
 
+// While Compose replaces a container, one of the two has a short ID and an underscore before its name. This
+// returns the name without them.
+std::string lasting_compose_name(const std::string& name);
+
 }  // namespace panal

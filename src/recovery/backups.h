@@ -15,12 +15,13 @@ class Backups {
     ObjectStore& objects;
     const BackupEngine& engine;
     std::string hostname;
+    std::function<void(const BackupAttempt&)> on_attempt = nullptr;
   };
   explicit Backups(const Deps& deps)
       : nodes_(deps.engine, deps.swarm),
         progress_(deps.swarm),
-        context_{deps.loop, deps.entropy, deps.swarm,  deps.objects,
-                 nodes_,    progress_,    deps.engine, deps.hostname},
+        context_{deps.loop, deps.entropy, deps.swarm,    deps.objects,   nodes_,
+                 progress_, deps.engine,  deps.hostname, deps.on_attempt},
         scheduler_(context_),
         restorer_(context_) {}
 

@@ -269,6 +269,7 @@ Task<void> Bundles::prepare_removal(LivePtr live, lifecycle::Leftovers leftovers
     co_await tear_down(live, Records::Write::kDelayed);
   }
   co_await deps_.logs.wait_until_idle(live);
+  if (deps_.logs.before_removal) co_await deps_.logs.before_removal(live);
 }
 
 Task<lifecycle::Input> Bundles::recover(LivePtr live) {

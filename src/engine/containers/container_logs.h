@@ -46,6 +46,8 @@ class ContainerLogs {
   // Waits for the compression and the conversion in progress, so that the container's directory can be
   // removed. It does not wait for log forwarding.
   Task<void> wait_until_idle(LivePtr live);
+  // If it is set, the removal awaits it after wait_until_idle(), before it deletes any file.
+  std::function<Task<void>(LivePtr)> before_removal;
   void shutdown() { stop_.cancel(); }
   bool is_idle() const { return scope_.size() == 0; }
 

@@ -215,11 +215,14 @@ Result<Fd> open_segment(const LogSegment& segment) {
   Fd file(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "open", segment.path));
   if (!segment.compressed) return file;
-  const std::string dir = segment.path.substr(0, segment.path.rfind('/'));
+  return decompress_log(std::move(file), segment.path.substr(0, segment.path.rfind('/')));
+}
+
+Result<Fd> decompress_log(Fd file, const std::string& dir) {
   Fd copy(::open(dir.c_str(), O_RDWR | O_TMPFILE | O_CLOEXEC, 0600));
   if (!copy) return fail(sys_error(errno, "open a temporary file in", dir));
   const gzFile zip = ::gzdopen(file.release(), "rb");
-  if (!zip) return fail(Code::kInternal, "gzdopen " + segment.path + ": out of memory");
+  if (!zip) return fail(Code::kInternal, "gzdopen: out of memory");
   std::string buffer(65536, '\0');
   Result<> done;
   for (int n; done && (n = ::gzread(zip, buffer.data(), static_cast<unsigned>(buffer.size()))) > 0;)
@@ -228,8 +231,7 @@ Result<Fd> open_segment(const LogSegment& segment) {
   int status = Z_OK;
   const char* const reason = ::gzerror(zip, &status);
   if (status != Z_OK)
-    log::warn("skipping the damaged part of a compressed log file",
-              {{"path", segment.path}, {"error", reason}});
+    log::warn("skipping the damaged part of a compressed log file", {{"directory", dir}, {"error", reason}});
   ::gzclose_r(zip);
   if (!done) return std::unexpected(done.error());
   return copy;

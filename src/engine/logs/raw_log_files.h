@@ -59,5 +59,7 @@ std::optional<LogSegment> next_log_to_compress(const std::string& path, const Lo
 Result<> compress_log(const LogSegment& segment);
 // Opens a file for reading. A compressed one is decompressed to a temporary file, which blocks.
 Result<Fd> open_segment(const LogSegment& segment);
+// Returns a temporary file in `dir`. This function blocks.
+Result<Fd> decompress_log(Fd file, const std::string& dir);
 
 }  // namespace panal

@@ -17,6 +17,7 @@ struct BackupContext {
   BackupProgress& progress;
   const BackupEngine& engine;
   std::string hostname;
+  std::function<void(const BackupAttempt&)> on_attempt = nullptr;
 
   BackupArchive open(const BackupSettings& settings, Cancel cancel) const;
   // Makes the archive's list show the backups as a swarm with these settings sees them.

@@ -194,6 +194,7 @@ Task<void> BackupScheduler::back_up(BackupSettings settings, BackupArchive& arch
   if (manifest) summarize_backup(*manifest, attempt);
   if (!manifest) attempt.error = manifest.error().message;
   log_backup(attempt);
+  if (context_.on_attempt) context_.on_attempt(attempt);
 
   if (manifest) co_await record_ca_backup(ca_certificate);
   // After a failure, the status of the volumes shows an older backup.
