@@ -1,8 +1,8 @@
 #include "daemon/access_services.h"
 
-#include "api/doctor/problem_monitor.h"
 #include "base/log.h"
 #include "daemon/project_services.h"
+#include "monitor/problem_monitor.h"
 #include "sys/tls/openssl_user_certificates.h"
 
 namespace panal {

@@ -1,11 +1,11 @@
 // Connects users, the audit log and the socket that can only read to the daemon.
 #pragma once
-#include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/stacks/failure_recorder.h"
 #include "daemon/read_socket.h"
 #include "daemon/user_listener.h"
 #include "io/user_certificates.h"
+#include "monitor/audit_log.h"
 
 namespace panal {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "api/doctor/problem_monitor.h"
 #include "daemon/client_job.h"
 #include "git/report.h"
 #include "model/backups_json.h"
+#include "monitor/problem_monitor.h"
 #include "recovery/project/state.h"
 #include "sys/http/server.h"
 #include "sys/process/unpack_process.h"

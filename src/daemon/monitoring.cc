@@ -1,5 +1,7 @@
 #include "daemon/monitoring.h"
 
+#include "api/cluster/paths.h"
+#include "api/http_ingress/report.h"
 #include "api/volumes/view.h"
 #include "base/log.h"
 #include "daemon/host_facts.h"
@@ -10,17 +12,34 @@ namespace panal {
 
 static constexpr Duration kListenRetryInterval = 5s;
 
+static Task<LeaderReports> collect_leader_reports(ApiDeps& deps) {
+  LeaderReports reports;
+  reports.paths = co_await collect_paths(deps);
+  reports.volumes = co_await summarize_volumes(deps);
+  reports.ingress = co_await collect_ingress_report(deps);
+  co_return reports;
+}
+
 Monitoring::Monitoring(AsioLoop& loop, const DaemonOptions& options, ApiDeps& deps)
     : loop_(loop),
       options_(options),
       deps_(deps),
+      observed_{loop,
+                deps.entropy,
+                deps.containers,
+                deps.networks,
+                deps.volumes,
+                deps.disk,
+                deps.swarm,
+                deps.system_info.node_name,
+                deps.system_info.data_root},
       crypto_(make_openssl_crypto()),
       probes_(make_socket_probes(loop)),
       metrics_(deps_, *crypto_),
       metrics_server_(loop, [this](HttpExchange& http) { return metrics_.handle(http); }),
-      inspector_(deps_, *crypto_, *probes_,
+      inspector_(observed_, *crypto_, *probes_,
                  {[this] { return collect_facts(); }, [&loop] { return collect_input_filters(loop); }}),
-      problems_(deps_, inspector_, *crypto_, [this] { return summarize_volumes(deps_); }) {
+      problems_(observed_, inspector_, *crypto_, [this] { return collect_leader_reports(deps_); }) {
   deps_.problems = &problems_;
 }
 

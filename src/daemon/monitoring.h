@@ -1,8 +1,9 @@
 // Connects the metrics endpoint and the list of problems to the daemon.
 #pragma once
-#include "api/doctor/problem_monitor.h"
+#include "api/api.h"
 #include "api/metrics/metrics_endpoint.h"
 #include "daemon/config/options.h"
+#include "monitor/problem_monitor.h"
 #include "sys/http/server.h"
 
 namespace panal {
@@ -26,6 +27,7 @@ class Monitoring {
   AsioLoop& loop_;
   const DaemonOptions& options_;
   ApiDeps& deps_;
+  const MonitorDeps observed_;
   const std::unique_ptr<Crypto> crypto_;
   const std::unique_ptr<NetworkProbes> probes_;
   MetricsEndpoint metrics_;

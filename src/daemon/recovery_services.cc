@@ -1,10 +1,10 @@
 #include "daemon/recovery_services.h"
 
-#include "api/doctor/problem_monitor.h"
 #include "base/log.h"
 #include "base/shell_words.h"
 #include "ca/http_ingress/local_store.h"
 #include "doctor/volume_backup_check.h"
+#include "monitor/problem_monitor.h"
 #include "recovery/backups/problems.h"
 #include "recovery/backups/setup.h"
 #include "recovery/document_repair.h"
@@ -48,9 +48,10 @@ RecoveryServices::RecoveryServices(AsioLoop& loop, const DaemonOptions& options,
               read_live_tree,
               mover_},
       objects_(loop, deps.swarm),
-      backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name}),
+      backups_({loop, deps.entropy, deps.swarm, objects_, engine_, deps.system_info.node_name,
+                [this](const BackupAttempt& attempt) { backup_attempted.emit(attempt); }}),
       alerts_({loop, deps.entropy, deps.http, objects_, [this] { return list_problems(); },
-               deps.system_info.node_name}),
+               deps.system_info.node_name, [this](const AlertMessage& message) { alerted.emit(message); }}),
       removed_mounts_(record_removed_mounts(engine_)) {
   deps_.backups = &backups_;
   deps_.alerts = &alerts_;

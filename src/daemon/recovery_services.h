@@ -21,6 +21,9 @@ class RecoveryServices {
   void stop() { stop_.cancel(); }
   ObjectStore& objects() { return objects_; }
 
+  Signal<const AlertMessage&> alerted;
+  Signal<const BackupAttempt&> backup_attempted;
+
  private:
   Task<DoctorReport> list_problems();
   void add_problems(DoctorReport& report) const;

@@ -35,6 +35,8 @@ FLOORS = {
     "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
+    "monitor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
+    "history": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor", "monitor"],
     "alerts": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
     "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor", "alerts"],
     "git": _LOW + ["store"],
@@ -43,7 +45,7 @@ FLOORS = {
     "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],
-    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "alerts", "recovery", "git", "builder"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "monitor", "history", "alerts", "recovery", "git", "builder"],
     "compose": ["base", "model"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone

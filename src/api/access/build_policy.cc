@@ -1,10 +1,10 @@
 #include "api/access/build_policy.h"
 
 #include "access/field_table.h"
-#include "api/access/audit_log.h"
 #include "api/access/gate.h"
 #include "api/access/user_directory.h"
 #include "image/reference.h"
+#include "monitor/audit_log.h"
 
 namespace panal {
 

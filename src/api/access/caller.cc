@@ -4,10 +4,10 @@
 
 #include "access/rights.h"
 #include "access/user_spec.h"
-#include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/http_relay.h"
 #include "base/text.h"
+#include "monitor/audit_log.h"
 
 namespace panal {
 

@@ -73,11 +73,4 @@ Json meta_json(const Meta& meta) {
                     {"UpdatedAt", rfc3339(meta.updated)}};
 }
 
-std::set<std::string> managed_bridges(const Networks& networks) {
-  std::set<std::string> out;
-  for (const auto& [id, network] : networks.all())
-    if (network.driver == "bridge" && !network.interface_preexists) out.insert(network.bridge);
-  return out;
-}
-
 }  // namespace panal

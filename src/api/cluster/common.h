@@ -42,7 +42,4 @@ std::string resolve_self(const ApiDeps& deps, const std::string& name);
 // Returns the fields that all objects have in a response.
 Json meta_json(const Meta& meta);
 
-// Returns the bridges that Panal created. Other nodes cannot reach the addresses on them.
-std::set<std::string> managed_bridges(const Networks& networks);
-
 }  // namespace panal

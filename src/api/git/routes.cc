@@ -2,10 +2,10 @@
 #include "api/access/gate.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/doctor/problem_monitor.h"
 #include "api/stacks/turn.h"
 #include "git/commands.h"
 #include "git/report.h"
+#include "monitor/problem_monitor.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {

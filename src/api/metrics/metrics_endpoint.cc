@@ -2,11 +2,11 @@
 
 #include "agent/http_ingress/node_ingress.h"
 #include "api/containers/view.h"
-#include "api/doctor/problem_monitor.h"
 #include "api/metrics/cluster_metrics.h"
 #include "api/metrics/feature_metrics.h"
 #include "api/volumes/view.h"
 #include "base/version.h"
+#include "monitor/problem_monitor.h"
 #include "node/swarm_node.h"
 #include "recovery/backups.h"
 #include "recovery/backups/setup.h"

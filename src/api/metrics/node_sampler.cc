@@ -3,7 +3,7 @@
 #include "agent/task_container.h"
 #include "base/json.h"
 #include "doctor/certificate_file.h"
-#include "engine/disk/disk_space.h"
+#include "monitor/sampler.h"
 #include "node/swarm_node.h"
 #include "swarm/transport.h"
 
@@ -38,25 +38,6 @@ void fields(A& a, NodeSample& sample) {
   a.opt("Tasks", sample.tasks);
 }
 
-static TaskSample task_sample(const CgroupStats& usage) {
-  // As in `docker stats`, the inactive page cache does not count as used memory.
-  const auto cache = usage.memory.find(usage.v2 ? "inactive_file" : "total_inactive_file");
-  const uint64_t cache_bytes = cache == usage.memory.end() ? 0 : cache->second;
-  return {usage.cpu_total_ns, usage.memory_bytes - std::min(cache_bytes, usage.memory_bytes)};
-}
-
-// Reads the disk space of the data root and the usage of each task. `cgroups` is keyed by task ID. This runs
-// on a pool thread, which is safe because Runtime::usage() only reads the cgroup's files.
-static NodeSample measure(Runtime& runtime, const std::string& data_root,
-                          const std::map<std::string, std::string>& cgroups) {
-  NodeSample sample;
-  if (const auto disk = disk_space(data_root))
-    sample.disk = {disk->used_bytes + disk->available_bytes, disk->available_bytes};
-  for (const auto& [task_id, cgroup] : cgroups)
-    if (const auto usage = runtime.usage(cgroup)) sample.tasks[task_id] = task_sample(*usage);
-  return sample;
-}
-
 NodeSampler::NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& counters)
     : deps_(deps), crypto_(crypto), counters_(counters) {
   const auto respond = [this](Peer, std::string) -> Task<Result<std::string>> {
@@ -67,16 +48,16 @@ NodeSampler::NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& c
 }
 
 Task<Result<NodeSample>> NodeSampler::sample_this_node() {
-  std::map<std::string, std::string> cgroups;
-  for (const auto& [id, live] : deps_.containers.all()) {
-    const auto task_id = live->record.config.labels.find(kTaskLabel);
-    if (live->record.managed_by_swarm && live->record.state.pid > 0 &&
-        task_id != live->record.config.labels.end())
-      cgroups[task_id->second] = cgroup_of(live->record);
-  }
   const std::string data_root = deps_.system_info.data_root;
-  Runtime& runtime = deps_.containers.runtime();
-  NodeSample sample = co_await blocking(deps_.loop, [&] { return measure(runtime, data_root, cgroups); });
+  const auto is_task = [](const Container& container) { return !task_id_of(container).empty(); };
+  const NodeUsage usage = co_await sample_node(deps_.loop, deps_.containers, data_root, is_task);
+  NodeSample sample;
+  if (const auto& host = usage.host)
+    sample.disk = {static_cast<int64_t>(host->disk_bytes),
+                   static_cast<int64_t>(host->disk_bytes - host->used_disk_bytes)};
+  for (const ContainerUsage& task : usage.containers)
+    sample.tasks[task_id_of(task.live->record)] = {static_cast<uint64_t>(task.cpu_time.count()),
+                                                   task.memory_bytes};
 
   if (const auto certificate = read_node_certificate(crypto_, data_root))
     sample.certificate_expiry = certificate->expires.time_since_epoch() / 1s;

@@ -3,12 +3,12 @@
 #include <fmt/core.h>
 
 #include "access/user_spec.h"
-#include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/cluster/secret_request.h"
 #include "api/stacks/home_plan.h"
 #include "api/stacks/turn.h"
 #include "base/json_path.h"
+#include "monitor/audit_log.h"
 
 namespace panal::stacks {
 

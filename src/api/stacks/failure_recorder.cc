@@ -1,9 +1,9 @@
 #include "api/stacks/failure_recorder.h"
 
 #include "access/user_spec.h"
-#include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/cluster/service_logs.h"
+#include "monitor/audit_log.h"
 #include "swarm/stacks/deployment.h"
 
 namespace panal::stacks {

@@ -1,12 +1,13 @@
 // Handles GET /panal/status. It gathers the facts, and doctor/status_rows.h judges them.
 #include "agent/http_ingress/container_routes.h"
 #include "alerts/alerts.h"
-#include "api/doctor/problem_monitor.h"
 #include "api/http_ingress/report.h"
-#include "api/status/host_monitor.h"
+#include "api/ui/node_query.h"
 #include "doctor/address_checks.h"
 #include "doctor/status_rows.h"
 #include "git/report.h"
+#include "monitor/host_monitor.h"
+#include "monitor/problem_monitor.h"
 #include "node/swarm_node.h"
 #include "recovery/backups.h"
 #include "recovery/backups/setup.h"
@@ -19,7 +20,20 @@ namespace {
 constexpr Duration kStatusCacheTimePerObject = 100us;
 constexpr size_t kMinObjectsToCacheStatus = 1000;
 
+// All nodes are asked at once, so that those that do not respond cost only one timeout.
+Task<HostMonitor::Samples> request_host_samples(ApiDeps& deps, std::vector<std::string> node_ids) {
+  std::map<std::string, NodeQuery> queries;
+  for (const std::string& id : node_ids) queries[id].host = true;
+  const auto responses =
+      co_await query_nodes(deps, std::move(queries), {.concurrency = kMaxStatusNodes, .timeout = 2s});
+  HostMonitor::Samples samples;
+  for (const auto& [id, response] : responses) samples[id] = response.host;
+  co_return samples;
+}
+
 struct StatusRouteState {
+  explicit StatusRouteState(ApiDeps& deps)
+      : hosts(deps.loop, std::bind_front(request_host_samples, std::ref(deps))) {}
   HostMonitor hosts;
   std::string cached_response;
   MonoTime cache_expires_at;
@@ -55,7 +69,7 @@ Task<void> collect_status_nodes(ApiDeps& deps, HostMonitor& hosts, StatusReport&
     status.nodes.push_back(own_node_status(deps));
     status.is_this_node_only = deps.swarm.is_member();
   }
-  const std::set<std::string> responding = co_await hosts.add_usage(deps, status.nodes);
+  const std::set<std::string> responding = co_await hosts.add_usage(status.nodes);
   if (deps.swarm.manager() && known_leader_raft_id(deps.swarm) == 0) doubt_silent_nodes(responding, status);
 }
 
@@ -151,7 +165,7 @@ Task<Result<>> handle_status_report(StatusRouteState& state, ApiDeps& deps, Call
 
 void add_status_routes(Api& api) {
   api.route("GET", "/panal/status", Access::kOverview,
-            [state = std::make_shared<StatusRouteState>()](ApiDeps& deps, Call& call) {
+            [state = std::make_shared<StatusRouteState>(api.deps())](ApiDeps& deps, Call& call) {
               return handle_status_report(*state, deps, call);
             });
 }

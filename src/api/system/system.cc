@@ -4,7 +4,6 @@
 #include "api/access/gate.h"
 #include "api/api.h"
 #include "api/containers/view.h"
-#include "api/doctor/problem_monitor.h"
 #include "api/plugins.h"
 #include "base/fd.h"
 #include "base/json.h"
@@ -16,6 +15,7 @@
 #include "engine/volumes/plugins.h"
 #include "io/ui_files.h"
 #include "model/task_options_json.h"
+#include "monitor/problem_monitor.h"
 #include "node/swarm_info.h"
 #include "node/swarm_node.h"
 

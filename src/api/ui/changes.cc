@@ -3,11 +3,11 @@
 #include "api/access/change_filter.h"
 #include "api/api.h"
 #include "api/cluster/paths.h"
-#include "api/doctor/problem_monitor.h"
 #include "api/ui/cluster_feed.h"
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
 #include "base/json.h"
+#include "monitor/problem_monitor.h"
 #include "recovery/backups.h"
 #include "recovery/backups/setup.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/json.h"
-#include "engine/disk/disk_space.h"
 #include "io/shares.h"
 #include "model/swarm_ports.h"
+#include "monitor/sampler.h"
 #include "node/swarm_node.h"
 #include "swarm/transport.h"
 
@@ -108,19 +108,6 @@ static bool has_running_standalone_user(ApiDeps& deps, const std::string& volume
                              is_running_standalone);
 }
 
-// It reads /proc rather than a cgroup, because a daemon in a container or a lab competes with everything else
-// on its host, and reports that host's CPUs and memory to the scheduler.
-static std::optional<HostSample> sample_this_host(HostFiles& files, const std::string& data_root) {
-  auto sample = parse_host_sample(files.read_file("/proc/stat").value_or(""),
-                                  files.read_file("/proc/meminfo").value_or(""));
-  const auto disk = disk_space(data_root);
-  if (!sample || !disk) return std::nullopt;
-  // As in `df`, the size excludes the free blocks that are reserved for root.
-  sample->disk_bytes = static_cast<uint64_t>(disk->used_bytes + disk->available_bytes);
-  sample->used_disk_bytes = static_cast<uint64_t>(disk->used_bytes);
-  return sample;
-}
-
 static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) {
   NodeQueryResponse out{.at_ns = deps.loop.now().time_since_epoch().count(),
                         .usage = collect_task_stats(deps, query)};
@@ -147,9 +134,7 @@ static Task<NodeQueryResponse> query_local_node(ApiDeps& deps, NodeQuery query) 
       out.volumes.back().size_bytes = co_await deps.layers.disk_usage(volume.mountpoint);
   }
   if (query.host) {
-    HostFiles& files = deps.containers.host_files();
-    const std::string data_root = deps.system_info.data_root;
-    out.host = co_await blocking(deps.loop, [&] { return sample_this_host(files, data_root); });
+    out.host = (co_await sample_node(deps.loop, deps.containers, deps.system_info.data_root)).host;
     if (out.host) out.host->cpu_count = deps.system_info.cpus;
   }
   co_return out;

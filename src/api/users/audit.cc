@@ -1,8 +1,8 @@
 // Handles GET /panal/audit, which merges the audit logs of all managers.
-#include "api/access/audit_log.h"
 #include "api/api.h"
 #include "base/text.h"
 #include "model/cluster_state.h"
+#include "monitor/audit_log.h"
 #include "node/swarm_node.h"
 #include "swarm/transport.h"
 

@@ -287,4 +287,11 @@ Task<void> Networks::forget_cluster_network(std::string id) {
   co_return;
 }
 
+std::set<std::string> managed_bridges(const Networks& networks) {
+  std::set<std::string> out;
+  for (const auto& [id, network] : networks.all())
+    if (network.driver == "bridge" && !network.interface_preexists) out.insert(network.bridge);
+  return out;
+}
+
 }  // namespace panal

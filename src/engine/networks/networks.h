@@ -93,4 +93,7 @@ class Networks {
   AsyncMutex egress_mutex_;  // Held while the egress bridge is created.
 };
 
+// Returns the bridges that Panal created. Other nodes cannot reach the addresses on them.
+std::set<std::string> managed_bridges(const Networks& networks);
+
 }  // namespace panal

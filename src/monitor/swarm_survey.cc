@@ -1,4 +1,4 @@
-#include "api/doctor/swarm_survey.h"
+#include "monitor/swarm_survey.h"
 
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
@@ -27,7 +27,7 @@ struct Member {
 // makes them test their peers, and "collect" asks which UDP probes were lost. A member is one node.
 class Survey {
  public:
-  Survey(ApiDeps& deps, NodeInspector& inspector, const Store& store)
+  Survey(const MonitorDeps& deps, NodeInspector& inspector, const Store& store)
       : loop_(deps.loop),
         inspector_(inspector),
         run_id_(deps.entropy.swarm_id()),
@@ -169,7 +169,7 @@ class Survey {
 
 }  // namespace
 
-Task<std::map<std::string, NodeSurvey>> survey_nodes(ApiDeps& deps, NodeInspector& inspector,
+Task<std::map<std::string, NodeSurvey>> survey_nodes(const MonitorDeps& deps, NodeInspector& inspector,
                                                      const Store& store) {
   Survey survey(deps, inspector, store);
   co_return co_await survey.run();

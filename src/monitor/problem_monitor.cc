@@ -1,13 +1,8 @@
-#include "api/doctor/problem_monitor.h"
+#include "monitor/problem_monitor.h"
 
 #include "agent/fact_source.h"
-#include "api/cluster/common.h"
-#include "api/cluster/paths.h"
-#include "api/doctor/swarm_survey.h"
-#include "api/http_ingress/report.h"
-#include "base/json.h"
+#include "monitor/swarm_survey.h"
 #include "node/swarm_node.h"
-#include "swarm/control/lookup.h"
 
 namespace panal {
 
@@ -20,12 +15,12 @@ static constexpr Duration kListCacheTimePerObject = 100us;
 // A smaller swarm has no cache, so that a change shows in the very next request.
 static constexpr size_t kMinObjectsToCacheList = 1000;
 
-ProblemMonitor::ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
-                               SummarizeVolumes summarize_volumes)
+ProblemMonitor::ProblemMonitor(const MonitorDeps& deps, NodeInspector& inspector, Crypto& crypto,
+                               CollectReports collect_reports)
     : deps_(deps),
       inspector_(inspector),
-      evaluator_(deps.loop, deps.swarm, crypto, deps.system_info.node_name),
-      summarize_volumes_(std::move(summarize_volumes)) {
+      evaluator_(deps.loop, deps.swarm, crypto, deps.node_name),
+      collect_reports_(std::move(collect_reports)) {
   deps_.swarm.hooks().store_applied.subscribe_permanently([this](const Store&) { follow_leader(); });
 }
 
@@ -61,10 +56,7 @@ MonoTime ProblemMonitor::cache_expiry(const Reports& reports) const {
 
 // Only a follower sends requests for this. Any other node reads its own memory.
 Task<ProblemMonitor::Reports> ProblemMonitor::fetch_reports() {
-  Reports reports;
-  reports.paths = co_await collect_paths(deps_);
-  reports.volumes = co_await summarize_volumes_();
-  reports.ingress = co_await collect_ingress_report(deps_);
+  Reports reports = co_await collect_reports_();
   co_await evaluator_.fetch_manager_reports(reports);
   co_return reports;
 }
@@ -171,6 +163,7 @@ Task<DoctorReport> ProblemMonitor::diagnose() {
   DoctorReport report = evaluate(reports, probes, has_leader);
   history_.record(report, deps_.loop.wall_now());
   keep_probes(std::move(probes));
+  if (explain) co_await explain(report);
   co_return report;
 }
 
@@ -213,40 +206,6 @@ Task<WorkloadCounts> ProblemMonitor::workload_counts() {
   const ManagerPtr manager = deps_.swarm.manager();
   co_return count_workloads(manager ? &manager->store() : nullptr,
                             evaluator_.with_own_containers(std::move(findings)), deps_.loop.wall_now());
-}
-
-// ---- Routes
-
-static Task<Result<>> handle_doctor(ApiDeps& deps, Call& call) {
-  const DoctorReport report = co_await deps.problems->diagnose();
-  co_return co_await call.reply(200, encode_json(report));
-}
-
-static Task<Result<>> handle_problems(ApiDeps& deps, Call& call) {
-  if (call.request().flag("probe")) deps.problems->probe_if_due();
-  co_await deps.problems->refresh_reports();
-  const DoctorReport report = co_await deps.problems->list();
-  co_return co_await call.reply(200, encode_json(report));
-}
-
-static Task<Result<>> handle_service_verdict(ApiDeps& deps, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
-  const FindingQuery query{.service_id = service->meta.id};
-  WorkloadFindings findings;
-  findings.source = WorkloadFindings::Source::kLeader;
-  if (!is_job(service->spec.mode)) findings = co_await manager->findings().find(query);
-
-  CO_TRY(const Service* current, control::find_service(manager->store(), query.service_id));
-  const WorkloadVerdict verdict =
-      judge_awaited_service(manager->store(), *current, findings, deps.loop.wall_now());
-  co_return co_await call.reply(200, encode_json(verdict));
-}
-
-void add_doctor_routes(Api& api) {
-  api.route("GET", "/panal/services/{}/verdict", {Access::kRead, Subject::kService}, handle_service_verdict);
-  api.route("GET", "/panal/doctor", Access::kOverview, handle_doctor);
-  api.route("GET", "/panal/problems", Access::kOverview, handle_problems);
 }
 
 }  // namespace panal

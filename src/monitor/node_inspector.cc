@@ -1,8 +1,8 @@
-#include "api/doctor/node_inspector.h"
+#include "monitor/node_inspector.h"
 
-#include "api/cluster/common.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "doctor/certificate_file.h"
 #include "doctor/problem_list.h"
 #include "doctor/share_check.h"
@@ -62,7 +62,8 @@ static std::string probe_tag(const std::string& run_id, const std::string& sende
   return run_id + " " + sender + (size == ProbeSize::kSmall ? " small" : " large");
 }
 
-NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source)
+NodeInspector::NodeInspector(const MonitorDeps& deps, Crypto& crypto, NetworkProbes& probes,
+                             HostFactSource source)
     : deps_(deps), crypto_(crypto), probes_(probes), source_(std::move(source)) {
   const auto respond = [this](Peer, std::string text) -> Task<Result<std::string>> {
     CO_TRY(DiagnoseRequest request, decode_json<DiagnoseRequest>(text));
@@ -138,7 +139,7 @@ MembershipFacts NodeInspector::membership() const {
   if (source == AddressSource::Kind::kExternal && !facts.has_address && (facts.is_manager || !uses_tunnel))
     if (auto addresses = deps_.networks.kernel().host_addresses())
       facts.other_addresses = std::move(*addresses);
-  if (const auto certificate = read_node_certificate(crypto_, deps_.system_info.data_root))
+  if (const auto certificate = read_node_certificate(crypto_, deps_.data_root))
     facts.certificate = {certificate->issued, certificate->expires};
   return facts;
 }
@@ -176,7 +177,7 @@ Task<DoctorReport> NodeInspector::check_this_node() {
          .commands = {"panal doctor"},
          .object = address});
   for (std::vector<Problem>* list : {&report.problems, &report.hints})
-    for (Problem& problem : *list) attribute_to_node(problem, swarm.node_id(), deps_.system_info.node_name);
+    for (Problem& problem : *list) attribute_to_node(problem, swarm.node_id(), deps_.node_name);
   co_return report;
 }
 

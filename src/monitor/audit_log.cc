@@ -1,4 +1,4 @@
-#include "api/access/audit_log.h"
+#include "monitor/audit_log.h"
 
 #include <fcntl.h>
 #include <unistd.h>

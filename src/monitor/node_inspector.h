@@ -5,11 +5,11 @@
 // probes, every node checks its host and probes its peers, and every node reports which probes have arrived.
 // The JSON keys of the messages are frozen.
 #pragma once
-#include "api/api.h"
 #include "doctor/fix_commands.h"
 #include "doctor/host_checks.h"
 #include "io/crypto.h"
 #include "io/network_probes.h"
+#include "monitor/deps.h"
 
 namespace panal {
 
@@ -45,7 +45,7 @@ struct HostFactSource {
 
 class NodeInspector {
  public:
-  NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
+  NodeInspector(const MonitorDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
   // Checks this host and its connections to the managers, which is all that a worker can probe.
   Task<DoctorReport> check_this_node();
@@ -64,7 +64,7 @@ class NodeInspector {
   MembershipFacts membership() const;
   bool has_address(const std::string& address) const;
 
-  ApiDeps& deps_;
+  const MonitorDeps& deps_;
   Crypto& crypto_;
   NetworkProbes& probes_;
   const HostFactSource source_;

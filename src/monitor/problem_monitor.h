@@ -8,18 +8,20 @@
 // - Probes make every node check its host and its ports. They run for `panal doctor`, and otherwise only
 //   while something watches the list.
 #pragma once
-#include "api/doctor/node_inspector.h"
 #include "doctor/problem_evaluator.h"
 #include "doctor/problem_list.h"
+#include "monitor/node_inspector.h"
 
 namespace panal {
 
 class ProblemMonitor {
  public:
-  using SummarizeVolumes = std::function<Task<std::vector<VolumeSummary>>()>;
+  // Returns the paths, the volumes and the ingress.
+  using CollectReports = std::function<Task<LeaderReports>()>;
 
   // Must be created before the swarm resumes.
-  ProblemMonitor(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto, SummarizeVolumes summarize_volumes);
+  ProblemMonitor(const MonitorDeps& deps, NodeInspector& inspector, Crypto& crypto,
+                 CollectReports collect_reports);
 
   // Returns the list from new probes and reports. It takes seconds if a node or the leader does not respond.
   Task<DoctorReport> diagnose();
@@ -43,6 +45,8 @@ class ProblemMonitor {
 
   // Adds the problems of backups and alerts to each list.
   std::vector<std::function<void(DoctorReport&)>> more_checks;
+  // Adds what the history knows to the result of diagnose().
+  std::function<Task<void>(DoctorReport&)> explain;
 
   using Reports = LeaderReports;
   // Returns the reports that list() uses. It waits for no other node.
@@ -83,10 +87,10 @@ class ProblemMonitor {
   DoctorReport evaluate(const Reports& reports, const Probes& probes,
                         std::optional<bool> has_leader = {}) const;
 
-  ApiDeps& deps_;
+  const MonitorDeps& deps_;
   NodeInspector& inspector_;
   ProblemEvaluator evaluator_;
-  const SummarizeVolumes summarize_volumes_;
+  const CollectReports collect_reports_;
   ProblemHistory history_;
   Reports leader_reports_;  // only on a follower
   std::optional<Probes> probes_;
