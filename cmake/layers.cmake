@@ -11,7 +11,7 @@ target_precompile_headers(pch PRIVATE ${common_headers})
 # which the tests spend most of their time.
 if(CMAKE_BUILD_TYPE STREQUAL Quick AND PANAL_BATCHES AND NOT PANAL_COVERAGE)
   set(has_common_code TRUE)
-  set(optimized_layers base)
+  set(optimized_layers base history)
   if(PANAL_SANITIZE)
     list(APPEND optimized_layers raft store swarm)
   endif()

@@ -36,6 +36,7 @@ std::span<const CommandTable> all_commands() {
       ui_commands(),
       doctor_commands(),
       status_commands(),
+      timeline_commands(),
       ingress_commands(),
       ingress_settings_commands(),
       ingress_traefik_commands(),

@@ -70,6 +70,7 @@ Daemon::Daemon(DaemonDeps deps)
     : deps_(std::move(deps)),
       signals_(deps_.loop, open_signal_fd()),
       monitoring_(deps_.loop, deps_.options, deps_.api.deps()),
+      history_(deps_.options, deps_.api, deps_.recovery),
       web_crypto_(make_openssl_web_crypto()),
       certificates_(certificate_deps(deps_, *web_crypto_)),
       access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api) {
@@ -110,6 +111,7 @@ Task<Result<>> Daemon::start_services() {
   if (!deps_.swarm.is_member()) floating_address.assign({});
   floating_address.start([this] { return deps_.swarm.is_connected(); });
   monitoring_.start();
+  history_.start();
   CO_TRYV(deps_.recovery.start());
   deps_.git.start();
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
@@ -163,6 +165,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.containers.volumes().shares().shorten_timeouts();
   access_.stop();
   monitoring_.stop();
+  history_.stop();
   deps_.recovery.stop();
   certificates_.stop();
   const bool stops_containers = !deps_.options.live_restore || signal == SIGPWR;

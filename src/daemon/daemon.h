@@ -4,6 +4,7 @@
 #pragma once
 #include "api/api.h"
 #include "daemon/access_services.h"
+#include "daemon/history_services.h"
 #include "daemon/listeners.h"
 #include "daemon/monitoring.h"
 #include "node/http_ingress/certificates.h"
@@ -61,6 +62,7 @@ class Daemon {
   DaemonDeps deps_;
   AsyncFd signals_;
   Monitoring monitoring_;
+  HistoryServices history_;
   const std::unique_ptr<WebCrypto> web_crypto_;
   IngressCertificates certificates_;
   AccessServices access_;

@@ -240,8 +240,6 @@ Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   return remove_firewall_rules(options.exec_root);
 }
 
-std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
-
 // Also adds the security options and their warnings to `info`. The result points into `options`, so that a
 // reload changes the runtimes.
 Result<ContainerSettings> prepare_container_settings(AsioLoop& loop, const DaemonOptions& options,

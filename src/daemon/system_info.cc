@@ -181,4 +181,6 @@ bool has_battery() {
   });
 }
 
+std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
+
 }  // namespace panal

@@ -31,4 +31,6 @@ std::string cpu_variant(const SystemInfo& info);
 // wireless mouse do not count, and neither does a UPS.
 bool has_battery();
 
+std::string boot_id();
+
 }  // namespace panal

@@ -27,6 +27,8 @@ constexpr Example kExamples[] = {
     {"inspect", "Print only the status of a container", "--format '{{.State.Status}}' web"},
     {"status", "See whether everything works", ""},
     {"status", "Get all rows, for a script", "--format json"},
+    {"timeline", "See what has happened to the project \"shop\" overnight", "shop --since 12h"},
+    {"service logs", "Search the output of current and replaced tasks", "--grep timeout shop_web"},
     {"system prune", "Also remove all unused images, without a prompt", "--all --force"},
     {"completion", "Install completion for bash", "bash > /etc/bash_completion.d/panal"},
     {"network create", "Create a network that spans the swarm", "--driver overlay backend"},

@@ -190,7 +190,7 @@ std::string root_help(const std::string& program) {
       {"Common commands", "run ps logs exec stop rm build pull images compose"},
       {"Run services on a swarm", "deploy git swarm node service stack ingress secret config"},
       {"Manage access", "user audit"},
-      {"Monitor and troubleshoot", "status top ui doctor alerts stats events inspect info version"},
+      {"Monitor and troubleshoot", "status timeline top ui doctor alerts stats events inspect info version"},
       {"Work with containers",
        "container create start restart kill pause unpause attach wait rename update port cp diff export "
        "commit"},

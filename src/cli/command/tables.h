@@ -80,6 +80,7 @@ CommandTable user_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable status_commands();
+CommandTable timeline_commands();
 CommandTable ingress_commands();
 CommandTable ingress_settings_commands();
 CommandTable ingress_traefik_commands();

@@ -9,6 +9,7 @@
 #include "cli/format/rows.h"
 #include "cli/format/table.h"
 #include "cli/format/values.h"
+#include "cli/history/log_search.h"
 #include "cli/options/filters.h"
 #include "cli/top/top.h"
 #include "client/containers.h"
@@ -121,7 +122,17 @@ Result<int> show_ports(Session& session) {
   return 0;
 }
 
+// A name also stands for the earlier containers that had it, and need not exist anymore.
+static Result<int> search_container_logs(Session& session) {
+  std::string name = session.args.positional[0];
+  if (const auto container = session.client.containers().inspect(name);
+      container && container->id.starts_with(name))
+    name = container->name.substr(container->name.starts_with('/'));
+  return search_log_history(session.client, session.args, {name});
+}
+
 Result<int> show_logs(Session& session) {
+  if (searches_log_history(session.args)) return search_container_logs(session);
   const std::string& name = session.args.positional[0];
   TRY(const client::ContainerDetails container, session.client.containers().inspect(name));
   TRY(const client::LogOptions options, parse_log_flags(session.args));

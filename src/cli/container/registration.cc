@@ -1,6 +1,7 @@
 // Registers the `container` commands and their flags.
 #include "cli/command/tables.h"
 #include "cli/container/commands.h"
+#include "cli/history/log_search.h"
 #include "cli/system/prune.h"
 
 namespace panal::cli {
@@ -130,7 +131,12 @@ CommandTable container_commands() {
        "Show the configuration and state of containers",
        {kInspectFlags},
        inspect_containers},
-      {"container logs", "logs", "CONTAINER", "Show the logs of a container", {kLogsFlags}, show_logs},
+      {"container logs",
+       "logs",
+       "CONTAINER",
+       "Show the logs of a container",
+       {kLogsFlags, kLogHistoryFlags},
+       show_logs},
       {"container top",
        "top",
        "[CONTAINER] [ps OPTIONS]",

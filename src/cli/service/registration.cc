@@ -1,5 +1,6 @@
 // Registers the `service` commands and their flags.
 #include "cli/command/tables.h"
+#include "cli/history/log_search.h"
 #include "cli/service/commands.h"
 
 namespace panal::cli {
@@ -261,7 +262,7 @@ CommandTable service_commands() {
        "",
        "SERVICE|TASK",
        "Show the logs of a service or task",
-       {kLogsFlags},
+       {kLogsFlags, kLogHistoryFlags},
        show_service_logs},
       {"service inspect",
        "",

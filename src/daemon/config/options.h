@@ -33,7 +33,7 @@ struct DaemonOptions {
   std::string data_root = kDefaultDataRoot, exec_root = "/run/panal", pidfile, node_name;
   std::optional<bool> docker_mounts;  // unset: only with the default data root
   std::vector<std::string> labels, node_generic_resources;
-  bool debug = false, live_restore = true, experimental = false;
+  bool debug = false, live_restore = true, experimental = false, history = true;
   int shutdown_timeout_seconds = 15;
   // The disk usage at which the node removes unused images that it fetched for tasks. 100 disables that.
   int disk_watermark_percent = 85;

@@ -66,6 +66,8 @@ constexpr SettingDescription kSettings[] = {
      "Level of the daemon's log: \"debug\", \"info\", \"warn\", \"error\" or \"fatal\" (default \"info\")"},
     {"log-format", "log-format", 0, SettingKind::kString, "string",
      "Format of the daemon's log: \"text\" or \"json\" (default \"text\")"},
+    {"history", "history", 0, SettingKind::kBool, "",
+     "Keep past events, usage and the logs of replaced containers on this node (default true)"},
     {"metrics-addr", "metrics-addr", 0, SettingKind::kString, "string",
      "Address on which to serve Prometheus metrics without authentication, as IP:PORT (default: off)"},
     {"users-addr", "users-addr", 0, SettingKind::kString, "string",

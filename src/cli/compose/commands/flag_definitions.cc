@@ -1,6 +1,7 @@
 // The subcommands of `panal compose`, with their flags and help texts.
 #include "cli/command/tables.h"
 #include "cli/compose/commands/commands.h"
+#include "cli/history/log_search.h"
 
 namespace panal::compose {
 namespace {
@@ -300,7 +301,7 @@ const std::vector<Subcommand>& subcommands() {
        {kListFormat},
        images_command},
       {"kill", kServices, "Kill the containers of services, or send them a signal", {kKill}, kill_command},
-      {"logs", kServices, "Show the logs of services", {kLogs, kIndex}, logs_command},
+      {"logs", kServices, "Show the logs of services", {kLogs, kIndex, cli::kLogHistoryFlags}, logs_command},
       {"ls", "", "List Compose projects", {kProjects, kListFormat}, ls_command},
       {"pause", kServices, "Suspend all processes in the containers of services", {}, pause_command},
       {"port",

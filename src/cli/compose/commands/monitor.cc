@@ -9,6 +9,7 @@
 #include "cli/compose/commands/commands.h"
 #include "cli/compose/operations/log_follower.h"
 #include "cli/format/values.h"
+#include "cli/history/log_search.h"
 #include "cli/options/filters.h"
 #include "cli/terminal/stdio.h"
 #include "client/json_lines.h"
@@ -122,7 +123,17 @@ Result<int> wait_command(CommandContext& ctx) {
   return code;
 }
 
+// The services need not exist anymore.
+static Result<int> search_project_logs(CommandContext& ctx) {
+  TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, {}));
+  std::vector<std::string> names;
+  for (const std::string& service : ctx.args.positional) names.push_back(state.project.name + "_" + service);
+  if (names.empty()) names.push_back(state.project.name);
+  return cli::search_log_history(ctx.client, ctx.args, names);
+}
+
 Result<int> logs_command(CommandContext& ctx) {
+  if (cli::searches_log_history(ctx.args)) return search_project_logs(ctx);
   TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, ctx.args.positional));
   const Args& args = ctx.args;
   FollowOptions options{.project = state.project.name,

@@ -1,0 +1,74 @@
+#include "history/logs/log_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "engine/logs/json_file_writer.h"
+#include "engine/logs/log_reader.h"
+
+namespace panal::history {
+
+static constexpr size_t kMaxEntryBytes = 256 << 10;  // the longest line, with every byte escaped
+static constexpr size_t kMaxUnfinishedLineLag = 64 << 10;
+
+static Result<> read_status(OpenLogFile& file) {
+  struct stat status{};
+  if (::fstat(file.fd.get(), &status) != 0) return fail(sys_error(errno, "fstat", "a log file"));
+  file.size = static_cast<size_t>(status.st_size);
+  file.modified = WallTime(std::chrono::seconds(status.st_mtim.tv_sec + 1));
+  return {};
+}
+
+Result<> OpenLogFile::decompress(const std::string& directory) {
+  if (!std::exchange(is_compressed, false)) return {};
+  TRYV(make_dirs(directory));
+  TRY(fd, decompress_log(std::move(fd), directory));
+  return read_status(*this);
+}
+
+Result<std::vector<OpenLogFile>> open_log_files(const std::string& directory, const LogOrigin& origin) {
+  const std::vector<LogSegment> segments = origin.is_json ? JsonLog(directory, origin.id, {}, "").segments()
+                                                          : log_segments(raw_log_path(directory));
+  std::vector<OpenLogFile> files;
+  for (const LogSegment& segment : segments) {
+    OpenLogFile file{Fd(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC)), segment.compressed, 0, {}};
+    // It has been compressed since the listing, or it is the active file of a container that has never run.
+    if (!file.fd && errno == ENOENT) {
+      file = {Fd(::open((segment.path + ".gz").c_str(), O_RDONLY | O_CLOEXEC)), true, 0, {}};
+      if (!file.fd && errno == ENOENT) continue;
+    }
+    if (!file.fd) return fail(sys_error(errno, "open", segment.path));
+    TRYV(read_status(file));
+    files.push_back(std::move(file));
+  }
+  return files;
+}
+
+ChunkReader::ChunkReader()
+    : joiner_(kMaxUnfinishedLineLag, [this](const LineJoiner<WallTime>::Line& line) {
+        chunk_.add({line.time, line.stream == 2}, line.text);
+      }) {}
+
+Result<> ChunkReader::read(const OpenLogFile& file, size_t chunk_index) {
+  // It includes the byte before the chunk, which shows whether an entry begins at the chunk's start.
+  const size_t lead = chunk_index == 0 ? 0 : 1, start = chunk_index * kChunkBytes - lead;
+  std::string buffer(std::min(file.size - start, lead + kChunkBytes + kMaxEntryBytes), '\0');
+  const ssize_t count = ::pread(file.fd.get(), buffer.data(), buffer.size(), static_cast<off_t>(start));
+  if (count < 0) return fail(sys_error(errno, "read", "a log file"));
+  const std::string_view text(buffer.data(), static_cast<size_t>(count));
+
+  size_t begin = lead == 0 ? 0 : std::min(text.find('\n'), text.size()) + 1;
+  for (size_t end = 0; begin < lead + kChunkBytes; begin = end + 1) {
+    end = text.find('\n', begin);
+    if (end == std::string_view::npos) break;
+    offset_ += end - begin;
+    const std::optional<LogLine> entry = parse_log_line(text.substr(begin, end - begin));
+    if (!entry) continue;
+    const bool is_complete = entry->text.ends_with('\n');
+    const std::string_view part(entry->text.data(), entry->text.size() - is_complete);
+    joiner_.add({entry->stream, entry->time, part, is_complete}, offset_);
+  }
+  return {};
+}
+
+}  // namespace panal::history
