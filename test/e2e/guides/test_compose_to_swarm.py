@@ -10,6 +10,7 @@ from guides.test_manual import PageRunner, Shell, commands_of, normalized
 from lab import until
 from panal_cli import panal
 
+FIRST_GUIDE = os.path.join(lab.REPO, "docs", "guides", "one-server.md")
 GUIDE = os.path.join(lab.REPO, "docs", "guides", "compose-to-swarm.md")
 REFERENCE = os.path.join(lab.REPO, "docs", "reference", "compose.md")
 AVAILABLE = "{services: {web: {deploy: {replicas: 2, update_config: {order: start-first}}}}, volumes: {data: {driver: panal}}}"
@@ -30,8 +31,8 @@ class FirstStackTest(OwnClusterCase, PageRunner):
         return [self.shell.run(command).check().out for block in blocks for command in commands_of(block["script"])][-1]
 
     def test_the_readme_ends_with_a_response(self):
-        block = self.blocks(os.path.join(lab.REPO, "README.md"))[-1]
-        self.assertIn("panal deploy", block["script"], "the other blocks build and install Panal")
+        block = self.blocks(os.path.join(lab.REPO, "README.md"))[0]
+        self.assertIn("panal deploy", block["script"], "the other blocks build Panal")
         self.assertIn("Welcome to nginx", self.run_blocks(block))
 
     def test_the_references_stack_ends_with_a_response(self) -> None:
@@ -46,7 +47,8 @@ class FirstStackTest(OwnClusterCase, PageRunner):
         def database() -> str:
             return self.docker("inspect", "--format", "{{.Id}} {{.State.StartedAt}}", "shop-db-1").check().line
 
-        project, deployment, replicas, conversion = self.blocks(GUIDE)
+        project, deployment = self.blocks(FIRST_GUIDE)[:2]
+        replicas, conversion = self.blocks(GUIDE)
         self.run_blocks(project)
         started = database()
         self.run_blocks(deployment)
@@ -59,7 +61,7 @@ class FirstStackTest(OwnClusterCase, PageRunner):
         self.assert_data_survives_a_drain()
 
     def test_a_stack_that_replaces_the_project_keeps_the_data(self) -> None:
-        self.run_blocks(self.blocks(GUIDE)[0])
+        self.run_blocks(self.blocks(FIRST_GUIDE)[0])
         self.cluster.form_swarm()
         route = "services: {web: {deploy: {labels: {panal.ingress: shop.localhost network=default}}}}"
         preview = self.shell.run(f"echo '{route}' | panal stack deploy --dry-run -c compose.yaml -c - shop\n").out

@@ -3,9 +3,8 @@
 import os
 import shlex
 
-import lab
 from case import OwnClusterCase
-from guides.test_manual import BLOCK, Shell, commands_of, normalized
+from guides.test_manual import BLOCK, GUIDES, Shell, commands_of, normalized
 from lab import until
 from pebble import Pebble, served_certificate
 from proxy_client import Client
@@ -14,7 +13,7 @@ from proxy_client import Client
 class HttpsGuideTest(OwnClusterCase):
     long = True
     managers, workers = 1, 1
-    images = ("echo",)
+    images = ("echo", "nginx", "redis")
 
     def setUp(self):
         super().setUp()
@@ -24,9 +23,24 @@ class HttpsGuideTest(OwnClusterCase):
     def listed(self):
         return normalized(self.shell.run("panal ingress ls\n").check().out)
 
+    @staticmethod
+    def commands(page):
+        with open(os.path.join(GUIDES, page), encoding="utf-8") as file:
+            return [list(commands_of(block["script"])) for block in BLOCK.finditer(file.read())]
+
+    def test_a_project_gets_a_public_certificate(self):
+        route, (acme, *change), _ = self.commands("https.md")
+        ca = Pebble(self.cluster.switch).start()
+        ca.point("shop.example.org", self.cluster.address(1))
+        project, deployment = self.commands("one-server.md")[:2]
+        for command in (*project, *deployment, *route, f"{acme.strip()} {shlex.join(ca.flags)}\n", *change):
+            self.shell.run(command).check()
+        until(lambda: served_certificate(self.cluster, 1, "shop.example.org", ca.root), "node1 serves the certificate")
+        self.assertRegex(self.listed()[1], r"^shop\.example\.org .* acme 20")
+        self.assertEqual(Client.of_node(self.cluster, 1).get("shop.example.org").status, 308)
+
     def test_three_commands_lead_from_a_running_service_to_https(self):
-        with open(os.path.join(lab.REPO, "docs", "guides", "https.md"), encoding="utf-8") as file:
-            acme, label, show = commands_of(BLOCK.search(file.read())["script"])
+        _, (acme, *_, show), (label,) = self.commands("https.md")
         ca = Pebble(self.cluster.switch).start()
         ca.point("shop.example.org", self.cluster.address(2))
         self.create("shop", "--replicas", "2", image="echo")

@@ -1,8 +1,10 @@
 """Runs the commands of the tutorial and the guides exactly as they are printed. docs/internals/testing.md has the conventions."""
 
+import contextlib
 import glob
 import os
 import re
+import signal
 import subprocess
 import tempfile
 import textwrap
@@ -14,6 +16,8 @@ from case import SwarmCase, _Case
 BLOCK = re.compile(r"(?P<skipped><!-- not run: [^\n]+ -->\n)?^ *```sh\n(?P<script>.*?)^ *```\n(?:\n```text\n(?P<output>.*?)^```)?", re.S | re.M)
 # The parts of the output that differ from run to run.
 VARIABLE = re.compile(r"\b(?:[0-9a-z]{25}|[0-9a-z]{12}|node\d|\d+\.\d+\.\d+|(?:\d+|[Ll]ess than a|[Aa]bout a) (?:second|minute)s? ago)\b")
+GUIDES = os.path.join(lab.REPO, "docs", "guides")
+FIRST_SERVER = ("one-server.md", "https.md", "backup.md", "monitoring.md")  # Each continues the one before it.
 STATUS = "exit status of the command: "
 
 
@@ -69,16 +73,52 @@ class PageRunner:
         with open(path, encoding="utf-8") as file:
             return [block for block in BLOCK.finditer(file.read()) if not block["skipped"]]
 
-    def follow(self, path, host):
+    def type_page(self, path, shell, stand_ins=None):
         """Every command must succeed, and the output that the page shows must appear."""
-        shell = Shell(host)
-        try:
-            for block in self.blocks(path):
-                output = "".join(shell.run(command).check().out for command in commands_of(block["script"]))
-                for line in normalized(block["output"] or ""):
-                    self.assertIn(line, normalized(output), f"$ {block['script']}{output}")
-        finally:
-            shell.close()
+        for block in self.blocks(path):
+            script = block["script"]
+            for printed, typed in (stand_ins or {}).items():
+                script = script.replace(printed, typed)
+            output = "".join(shell.run(command).check().out for command in commands_of(script))
+            for line in normalized(block["output"] or ""):
+                self.assertIn(line, normalized(output), f"$ {script}{output}")
+
+    def follow(self, path, host):
+        with contextlib.closing(Shell(host)) as shell:
+            self.type_page(path, shell)
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "Panal's own manual")
+class FirstServerTest(_Case, PageRunner):
+    deadline = 300
+    stand_ins = {
+        "s3:https://s3.example.org/bucket --credentials s3-keys": "/mnt",
+        "--at yesterday": "--yes",
+        "https://ntfy.example.org": "http://127.0.0.1:9000",
+        "https://hc.example.org": "http://127.0.0.1:9000",
+    }
+
+    def setUp(self):
+        # Without a route, the status does not report that no name server responds.
+        self.host = self.enterContext(lab.Host(("nginx", "redis", "echo"), wired=False))
+
+    def order(self):
+        return self.host.docker("exec", "shop-db-1", "redis-cli", "get", "order").out
+
+    def test_the_pages_in_order_and_a_reboot(self):
+        self.host.docker("run", "-d", "-p", "127.0.0.1:9000:3000", "echo").check()
+        with contextlib.closing(Shell(self.host)) as shell:
+            for page in FIRST_SERVER:
+                self.type_page(os.path.join(GUIDES, page), shell, self.stand_ins)
+            self.assertIn("Everything is working.", shell.run("panal status\n").out)
+        self.assertEqual(self.order(), "apples\n")
+
+        self.host._signal_engine(signal.SIGPWR)  # as the service manager does at shutdown
+        self.host.power_off()
+        self.host.power_on()
+        self.host.start()
+        lab.until(lambda: self.order() == "apples\n", "the database has started with its data")
+        lab.until(lambda: "Welcome to nginx" in self.host.run_in("curl", "-s", "http://shop.localhost/").out, "the site has returned")
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Panal's own manual")
@@ -105,12 +145,15 @@ class GuidesTest(SwarmCase, PageRunner):
         self.follow(page, self.cluster.host(1))
 
     def test_guides(self):
-        pages = [page for page in sorted(glob.glob(os.path.join(lab.REPO, "docs", "guides", "*.md"))) if self.blocks(page)]
-        pages.remove(os.path.join(lab.REPO, "docs", "guides", "internet.md"))  # It starts a lab; test_internet.py runs it.
-        pages.remove(os.path.join(lab.REPO, "docs", "guides", "volumes.md"))  # It starts a lab; test_cluster_volumes.py runs it.
-        pages.remove(os.path.join(lab.REPO, "docs", "guides", "ci.md"))  # It needs a second machine; test_ci.py runs it.
-        pages.remove(os.path.join(lab.REPO, "docs", "guides", "compose-to-swarm.md"))  # It needs Redis; test_compose_to_swarm.py runs it.
-        pages.append(os.path.join(lab.REPO, "docs", "reference", "manual-backup.md"))
+        own_tests = {
+            *FIRST_SERVER,
+            "internet.md",  # It starts a lab; test_internet.py runs it.
+            "volumes.md",  # It starts a lab; test_cluster_volumes.py runs it.
+            "ci.md",  # It needs a second machine; test_ci.py runs it.
+            "compose-to-swarm.md",  # It needs Redis; test_compose_to_swarm.py runs it.
+        }
+        pages = [page for page in sorted(glob.glob(os.path.join(GUIDES, "*.md"))) if self.blocks(page) and os.path.basename(page) not in own_tests]
+        pages += [os.path.join(lab.REPO, "docs", page) for page in ("troubleshooting.md", "reference/manual-backup.md", "reference/http-ingress.md")]
         self.assertGreater(len(pages), 5)
         for page in pages:
             with self.subTest(os.path.basename(page)):

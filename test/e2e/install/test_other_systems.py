@@ -3,7 +3,6 @@
 import concurrent.futures
 import os
 import shutil
-import unittest
 
 import lab
 from case import EngineCase
@@ -31,7 +30,6 @@ echo "$SOURCE_DATE_EPOCH" | tee build/panal-2.0.0-linux-${1:-amd64}.tar.gz{,.sha
 TOOLS = "bash basename dirname id stat chown mkdir mv cat".split()
 
 
-@unittest.skipIf(lab.IS_DOCKERD, "Panal's own scripts")
 class OtherSystemsTest(EngineCase):
     images = ("debian-slim",)
 
