@@ -13,7 +13,19 @@
 
 namespace panal {
 
-static constexpr const char* kProxyMethod = "/panal.Node/Http";
+namespace {
+
+// An RPC that carries one HTTP request. An older node lacks the method, and the error then names its purpose.
+struct ProxyMethod {
+  const char* name;
+  const char* purpose;
+};
+
+}  // namespace
+
+static constexpr ProxyMethod kTaskProxy{"/panal.Node/Http", "forwarded task requests"};
+static constexpr ProxyMethod kEngineProxy{
+    "/panal.Node/Engine", "requests for its own containers, images and volumes from a manager"};
 static constexpr size_t kShortIdLength = 12;  // of a container, as clients show it
 
 std::string qualified_exec_id(const Call& call, const std::string& id) {
@@ -143,31 +155,30 @@ static Error unavailable_node(const TaskLocation& location, const std::string& s
 }
 
 // Turns a failure to reach the task's node into the error for the client.
-static Error node_error(const TaskLocation& location, const Error& cause) {
+static Error node_error(const TaskLocation& location, ProxyMethod method, const Error& cause) {
   if (cause.code == Code::kUnsupported)
-    return {
-        cause.code,
-        "node " + location.hostname + " runs Panal " + location.release +
-            ", which does not accept forwarded task requests: upgrade it, or run the command on that node"};
+    return {cause.code, "node " + location.hostname + " runs Panal " + location.release +
+                            ", which does not accept " + method.purpose +
+                            ": upgrade it, or run the command on that node"};
   return unavailable_node(location, "not responding: " + cause.message);
 }
 
 // Opens an RPC stream to the task's node, takes over the client's connection, and relays bytes between the
 // two.
-static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location,
-                                      const std::vector<std::string>& pattern) {
+static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location, ProxyMethod method,
+                                      std::string path) {
   if (!location.is_up) co_return fail(unavailable_node(location, "down"));
   const ApiUser* user = call.user && call.user->role != UserRole::kAdmin ? call.user : nullptr;
   // An older node would serve the request with full access.
   if (user && !location.knows_users)
     co_return fail(Code::kUnsupported, "node " + location.hostname + " runs Panal " + location.release +
                                            ", which does not support users: upgrade it first");
-  std::string head = relayed_request_head(call.request(), forwarded_version(call.request(), location),
-                                          expand_path(pattern, location.id), user);
+  std::string head =
+      relayed_request_head(call.request(), forwarded_version(call.request(), location), path, user);
   auto opened =
-      co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
-  if (!opened) co_return fail(node_error(location, opened.error()));
-  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location));
+      co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), method.name);
+  if (!opened) co_return fail(node_error(location, method, opened.error()));
+  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location, method));
   co_return Result<>{};
 }
 
@@ -185,20 +196,43 @@ Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<
     call.args.front() = location->id;
     co_return false;
   }
-  CO_TRYV(co_await forward_request(deps, call, *location, pattern));
+  CO_TRYV(co_await forward_request(deps, call, *location, kTaskProxy, expand_path(pattern, location->id)));
   co_return true;
+}
+
+// Returns nullopt if `name` refers to this node.
+static Result<std::optional<TaskLocation>> locate_node(ApiDeps& deps, const std::string& name,
+                                                       Api::Origin origin) {
+  if (name == deps.swarm.node_id()) return std::nullopt;
+  if (origin == Api::Origin::kManager)
+    return fail(Code::kUnavailable, "another node has the address of node " + name);
+  TRY(const ManagerPtr manager, deps.swarm.require_manager());
+  TRY(const Node* node, control::find_node(manager->store(), name));
+  if (node->meta.id == deps.swarm.node_id()) return std::nullopt;
+  TRY(TaskLocation location, location_on(manager->store(), node->meta.id, "", node->meta.id));
+  return location;
 }
 
 Task<Result<bool>> forward_to_node(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern,
                                    Api::Origin origin) {
-  if (call.arg() == deps.swarm.node_id()) co_return false;
-  if (origin == Api::Origin::kManager)
-    co_return fail(Code::kUnavailable, "another node has the address of node " + call.arg());
-  CO_TRY(const ManagerPtr manager, deps.swarm.require_manager());
-  CO_TRY(const Node* node, control::find_node(manager->store(), call.arg()));
-  if (node->meta.id == deps.swarm.node_id()) co_return false;
-  CO_TRY(TaskLocation location, location_on(manager->store(), node->meta.id, "", node->meta.id));
-  CO_TRYV(co_await forward_request(deps, call, std::move(location), pattern));
+  CO_TRY(const auto location, locate_node(deps, call.arg(), origin));
+  if (!location) co_return false;
+  CO_TRYV(co_await forward_request(deps, call, *location, kTaskProxy, expand_path(pattern, location->id)));
+  co_return true;
+}
+
+Task<Result<bool>> forward_to_engine(ApiDeps& deps, Call& call, std::string name, Api::Origin origin) {
+  // A manager looks up its hostname in the store, because another node may have the same one.
+  const bool is_own_name = name == deps.system_info.node_name || name == deps.system_info.id;
+  if (name == "self" || (is_own_name && !deps.swarm.manager())) co_return false;
+  CO_TRY(const auto location, locate_node(deps, name, origin));
+  if (!location) co_return false;
+
+  std::vector<std::string> segments = split(call.request().path, '/');
+  constexpr size_t kNodeSegment = 3;  // of "/panal/nodes/NODE"
+  segments.at(kNodeSegment) = location->id;
+  for (std::string& segment : segments) segment = url_encode(segment);
+  CO_TRYV(co_await forward_request(deps, call, *location, kEngineProxy, join(segments, "/")));
   co_return true;
 }
 
@@ -232,9 +266,10 @@ static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcS
 }
 
 void serve_forwarded_task_requests(Api& api) {
-  api.deps().swarm.transport().serve_stream(kProxyMethod, {"manager"}, [&api](Peer peer, RpcStream& call) {
-    return serve_forwarded_request(api, std::move(peer.address), call);
-  });
+  for (const ProxyMethod& method : {kTaskProxy, kEngineProxy})
+    api.deps().swarm.transport().serve_stream(method.name, {"manager"}, [&api](Peer peer, RpcStream& call) {
+      return serve_forwarded_request(api, std::move(peer.address), call);
+    });
 }
 
 }  // namespace panal

@@ -1,5 +1,5 @@
-// Lets a manager serve container and exec requests for a task on any node, and the requests that upgrade a
-// node. The manager forwards the request unchanged, and the API of that node responds.
+// Lets a manager serve container and exec requests for a task on any node, and the requests that name a node.
+// The manager forwards the request unchanged, and the API of that node responds.
 #pragma once
 #include "api/api.h"
 #include "store/store.h"
@@ -18,8 +18,11 @@ Task<Result<bool>> forward_to_task(ApiDeps& deps, Call& call, const std::vector<
 // forwarded, and only by a manager.
 Task<Result<bool>> forward_to_node(ApiDeps& deps, Call& call, const std::vector<std::string>& pattern,
                                    Api::Origin origin);
+// Like forward_to_node(), for a route of api/server/engine_routes.h. Any daemon serves the request itself if
+// `name` is "self" or one of its own names.
+Task<Result<bool>> forward_to_engine(ApiDeps& deps, Call& call, std::string name, Api::Origin origin);
 
-// Serves the RPC through which managers forward task requests to this node.
+// Serves the RPCs through which managers forward requests to this node.
 void serve_forwarded_task_requests(Api& api);
 // Checks a request that a manager has forwarded to this node. It must be about a task's container.
 Result<> check_forwarded_request(ApiDeps& deps, const Call& call, const std::vector<std::string>& pattern);

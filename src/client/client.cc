@@ -142,7 +142,10 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   const auto endpoint = tcp_endpoint(address_);
   // HTTP/1.1 requires a Host header, so an address without a host name gets a placeholder.
   const std::string host = endpoint && !endpoint->host.empty() ? endpoint->text() : "docker";
-  RequestHead head(request.method, (proxy ? "http://" + host : "") + "/v" + version_->value() + request.path);
+  const bool is_forwarded = !address_.node.empty() && request.path != "/_ping";
+  const std::string path =
+      (is_forwarded ? "/panal/nodes/" + url_encode(address_.node) + "/engine" : "") + request.path;
+  RequestHead head(request.method, (proxy ? "http://" + host : "") + "/v" + version_->value() + path);
   head.add("Host", host);
   if (proxy && !proxy->authorization.empty()) head.add("Proxy-Authorization", proxy->authorization);
   head.add("User-Agent", fmt::format("Docker-Client/{} (linux)", kDockerCliRelease));
@@ -183,8 +186,15 @@ Result<HttpResult> Client::send(const HttpCall& request) const {
 
     // The result is empty unless the daemon has rejected the API version as too new.
     const std::string max_version = parse_max_api_version(extract_error_message(response.body));
-    if (!can_retry || max_version.empty()) return fail(daemon_error(response, address_));
-    version_->settle(max_version);
+    if (can_retry && !max_version.empty()) {
+      version_->settle(max_version);
+      continue;
+    }
+    const Error error = daemon_error(response, address_);
+    if (!address_.node.empty() && error.is(kUnknownRoute))
+      return fail(Code::kUnsupported,
+                  "the daemon does not support --node, which needs Panal 0.22.0 or later");
+    return fail(error);
   }
 }
 

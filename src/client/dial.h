@@ -12,6 +12,7 @@ struct Address {
   bool tls = false, verify = true;
   std::string ca, certificate, key;  // paths of PEM files; may be empty
   bool docker_wording = false;       // Error messages match those of the Docker CLI.
+  std::string node = {};  // If it is set, the daemon forwards each request to this node of its swarm.
 };
 
 // Returns kForbidden if the user may not use a Unix socket. It applies a proxy only to TLS connections.

@@ -5,6 +5,7 @@
 #include "api/access/gate.h"
 #include "api/access/read_proxy.h"
 #include "api/containers/attached_exits.h"
+#include "api/server/engine_routes.h"
 #include "api/task_proxy.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -71,10 +72,16 @@ void Api::route(std::string method, std::string pattern, Permission permission, 
 
 Json Api::describe_routes() const {
   JsonArray out;
-  for (const Route& route : routes_)
+  const auto add = [&out](const Route& route, const std::string& prefix, Access access) {
     out.push_back(JsonObject{{"Method", route.method},
-                             {"Path", "/" + join(route.segments, "/")},
-                             {"Access", kAccessNames[static_cast<size_t>(route.permission.access)]}});
+                             {"Path", prefix + "/" + join(route.segments, "/")},
+                             {"Access", kAccessNames[static_cast<size_t>(access)]}});
+  };
+  for (const Route& route : routes_) {
+    add(route, "", route.permission.access);
+    if (const auto access = engine_route_access(route.method, route.segments, route.permission))
+      add(route, kEnginePrefix, *access);
+  }
   return out;
 }
 
@@ -144,18 +151,27 @@ Task<Result<>> Api::route_request(Call& call, Origin origin) {
     CO_TRY(const bool was_forwarded, co_await forward_read_to_manager(deps_, call));
     if (was_forwarded) co_return Result<>{};
   }
-  const auto path = split(std::string_view(request.path).substr(1), '/');
+  auto path = split(std::string_view(request.path).substr(1), '/');
+  const std::optional<std::string> node = take_engine_prefix(path);
   for (const Route& route : routes_) {
     if (route.method != request.method && !(request.method == "HEAD" && route.method == "GET")) continue;
     auto args = match_path(route.segments, path);
     if (!args) continue;
+    const auto access =
+        node ? engine_route_access(route.method, route.segments, route.permission) : std::nullopt;
+    if (node && !access) break;
     call.args = std::move(*args);
     if (!call.args.empty()) call.object = call.arg();
-    Result<> result = co_await dispatch(route, call, origin);
+    auto served = node && access ? serve_engine_route(deps_, call, route.handler, *node, *access, origin)
+                                 : dispatch(route, call, origin);
+    Result<> result = co_await std::move(served);
     if (origin != Origin::kManager) audit_request(deps_, call, route.segments, route.permission, result);
     co_return result;
   }
 
+  if (node)
+    co_return fail(Code::kNotFound, request.method + " /" + join(path, "/") +
+                                        " is not available through /panal/nodes/NODE/engine");
   // Docker also responds with 404 if only the method is wrong.
   if (request.method != "OPTIONS") co_return fail(Code::kNotFound, "page not found");
   co_return co_await call.reply(200);

@@ -36,7 +36,9 @@ bool should_try_next_kind(const ObjectKind& kind, const Error& error) {
 }  // namespace
 
 Result<int> inspect_any_object(Session& session) {
-  const std::string type = session.args.get("type");
+  const bool has_node = session.args.has("node");
+  const std::string type = has_node && !session.args.has("type") ? "container" : session.args.get("type");
+  if (has_node && type != "container") return fail(Code::kInvalid, "--node applies only to containers");
   bool is_valid_type = type.empty();
   for (const ObjectKind& kind : kKinds) is_valid_type |= kind.type == type;
   if (!is_valid_type) return fail(Code::kInvalid, "\"" + type + "\" is not a valid value for --type");

@@ -1,4 +1,5 @@
 // Registers the `system` commands and their flags.
+#include "cli/command/node_flag.h"
 #include "cli/command/tables.h"
 #include "cli/system/commands.h"
 #include "cli/system/prune.h"
@@ -51,8 +52,8 @@ CommandTable system_commands() {
        "",
        "NAME|ID [NAME|ID...]",
        "Show the details of a container, image, service or other object",
-       {kInspectFlags},
-       inspect_any_object},
+       {kInspectFlags, kContainerNodeFlags},
+       with_node_flag<inspect_any_object>},
       {"system info", "info", "", "Show the daemon's status and settings", {kFormatFlags}, show_info},
       {"completion",
        "",
