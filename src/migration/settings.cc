@@ -109,7 +109,10 @@ Result<Settings> convert_settings(const Settings& docker, const std::vector<std:
 
   for (const auto& [key, value] : panal.file) out.file[key] = value;
   out.file.erase("data-root");
+  // The installer has chosen this setting for a new machine. A migrated one keeps logs as Docker did.
+  out.file.erase("limit-logs");
   std::vector<std::string> own_flags = panal.flags;
+  std::erase(own_flags, "--limit-logs");
   take_flags(own_flags, {"--data-root"});
   out.flags.insert(out.flags.end(), own_flags.begin(), own_flags.end());
   // The file later takes the place of Docker's, which installers overwrite.

@@ -47,6 +47,13 @@ TEST_CASE("migration settings: Panal's own take precedence, and backups stay pro
   CHECK(parse_options_file(format_options_file(converted->flags)) == Flags{"--allow-backup-get=false"});
 }
 
+TEST_CASE("migration settings: the log limit of a first installation does not apply") {
+  const auto converted =
+      convert_settings(make_settings("{}"), {}, make_settings(R"({"limit-logs": true})", {"--limit-logs"}));
+  CHECK(converted->file.empty());
+  CHECK(converted->flags.empty());
+}
+
 TEST_CASE("migration settings: a flag that the options file cannot hold is rejected") {
   for (const char* flag : {"--label=a b", "--label=$(id)", "--label=\"", ""})
     CHECK_FALSE(convert_settings(make_settings("{}", {flag}), {}, {}));

@@ -13,6 +13,7 @@ import time
 import unittest
 import zlib
 
+import lab
 import net
 import registry
 from case import EngineCase, OwnHostCase
@@ -260,6 +261,23 @@ class JsonFileTest(EngineCase):
             self.assertEqual(json.loads(file.readline())["log"], "first\n")
         folder = os.path.dirname(path)
         self.assertLess(sum(os.lstat(f"{folder}/{name}").st_blocks * 512 for name in os.listdir(folder)), 125_000_000)
+
+
+@unittest.skipIf(lab.IS_DOCKERD, "a setting of Panal")
+class LimitLogsTest(OwnHostCase):
+    engine_flags = ("--limit-logs",)
+
+    def options(self, *flags):
+        return self.host.inspect(self.docker("create", *flags, "alpine").check().line)["HostConfig"]["LogConfig"]["Config"]
+
+    def test_it_yields_to_other_options_and_drivers(self):
+        self.assertEqual(self.options(), {"max-size": "10m", "max-file": "3"})
+        self.assertEqual(self.options("--log-opt", "max-size=-1"), {"max-size": "-1", "max-file": "3"})
+        self.assertEqual(self.options("--log-driver", "journald"), {})
+        for flags, expected in ((("--log-driver", "journald"), {}), (("--log-opt", "max-size=1m"), {"max-size": "1m"})):
+            self.host.engine_flags = ["--limit-logs", *flags]
+            self.host.restart()
+            self.assertEqual(self.options(), expected)
 
 
 class DaemonDefaultTest(OwnHostCase):

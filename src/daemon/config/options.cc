@@ -103,6 +103,7 @@ void fields(A& a, DaemonOptions& options) {
   a("volume-rate", options.volume_rate);
   a("log-driver", options.log_driver);
   a("log-opts", options.log_opts);
+  a("limit-logs", options.limit_logs);
   a("dns", options.dns);
   a("dns-opts", options.dns_opts);
   a("dns-search", options.dns_search);

@@ -51,6 +51,7 @@ struct DaemonOptions {
   // Defaults for containers
   std::string log_driver = "json-file";
   std::map<std::string, std::string> log_opts;
+  bool limit_logs = false;  // normalize_options() adds the limits to `log_opts`.
   std::vector<std::string> dns, dns_opts, dns_search;
   std::map<std::string, Ulimit> default_ulimits;
   int64_t default_shm_size = 64 << 20;

@@ -97,6 +97,9 @@ constexpr SettingDescription kSettings[] = {
      "Default log driver for containers (default \"json-file\")"},
     {"log-opts", "log-opt", 0, SettingKind::kMap, "map",
      "Default log driver option for containers, as KEY=VALUE"},
+    {"limit-logs", "limit-logs", 0, SettingKind::kBool, "",
+     "Keep three log files of 10 MB for each new container, if the default log driver is json-file and has "
+     "no max-size (default false)"},
     {"dns", "dns", 0, SettingKind::kList, "list",
      "IP address of a DNS server for containers (default: the host's servers)"},
     {"dns-opts", "dns-opt", 0, SettingKind::kList, "list",

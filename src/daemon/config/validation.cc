@@ -190,6 +190,9 @@ Result<> normalize_container_defaults(DaemonOptions& options) {
   if (options.cdi_spec_dirs.size() > 64)
     return fail(Code::kInvalid, "too many cdi-spec-dirs: at most 64 directories are supported");
   if (options.seccomp_profile.empty()) options.seccomp_profile = "builtin";
+  // The other drivers have limits of their own, and most reject these options.
+  if (options.limit_logs && options.log_driver == "json-file" && !options.log_opts.contains("max-size"))
+    options.log_opts.insert({{"max-size", "10m"}, {"max-file", "3"}});
   TRYV(make_log_plan({options.log_driver, options.log_opts}));
   return {};
 }

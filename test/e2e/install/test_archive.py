@@ -282,6 +282,7 @@ class HostVariantTest(_SystemCase):
         self.assertEqual(self.sh("docker info -f '{{.Labels}}' && docker-compose version --short > /dev/null").check().line, "[from=docker]")
         self.sh("panal swarm init").check()
         self.assertIn("allow-backup-get", self.system.api("GET", "/swarm/backup").message)
+        self.assertIn("--limit-logs", self.sh("cat /etc/panal/options").out)
         self.sh("panal uninstall --force --purge").check()
         self.assertEqual(self.sh("ls /usr/bin /etc/docker").out.split(), ["/etc/docker:", "daemon.json", "/usr/bin:"])
 

@@ -57,6 +57,7 @@ class NodeAddTest(_NodeAddCase):
         self.laptop.load("hostname")
         self.laptop.sh("panal service create -q --name web --mode global -p 8080:3000 hostname").check()
         self.systems.get_when_up(3, 8080)
+        self.assertIn("max-size:10m", self.systems.host(3).sh("panal inspect -f '{{.HostConfig.LogConfig}}' $(panal ps -q)").check().out)
         # Under the name doas, sudo accepts the same arguments.
         self.systems.host(3).sh("mv /usr/bin/sudo /usr/bin/doas").check()
         self.assertFails(self.add("me@10.77.0.3"), "nothing was changed", "permit nopass")

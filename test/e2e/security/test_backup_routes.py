@@ -48,7 +48,7 @@ class BackupRoutesTest(OwnHostCase):
 
 
 class PackageSettingsTest(unittest.TestCase):
-    def settings_after(self, before, *arguments):
+    def settings_after(self, before, *arguments, has_data=False):
         """Runs the package's postinst on a settings file of its own, with no programs that change the machine."""
         with tempfile.TemporaryDirectory() as directory:
             path = os.path.join(directory, "daemon.json")
@@ -57,6 +57,7 @@ class PackageSettingsTest(unittest.TestCase):
             packaging = pathlib.Path(lab.REPO, "packaging")
             script = (packaging / "deb/postinst").read_text().replace(". /usr/lib/panal/setup/functions", (packaging / "setup/functions").read_text())
             script = script.replace("/etc/panal/daemon.json", path).replace("/run/systemd/system", directory + "/absent")
+            script = script.replace("/var/lib/panal", directory if has_data else directory + "/absent")
             for program in ("getent", "deb-systemd-helper"):
                 os.symlink("/bin/true", os.path.join(directory, program))
             subprocess.run(["/bin/sh", "-c", script, "postinst", *arguments], env={"PATH": directory}, check=True)
@@ -66,6 +67,7 @@ class PackageSettingsTest(unittest.TestCase):
     def test_only_a_first_installation_turns_the_get_routes_off(self):
         with open(os.path.join(lab.REPO, "packaging", "daemon.json")) as file:
             packaged = file.read()
-        self.assertEqual(self.settings_after(packaged, "configure", ""), {"allow-backup-get": False})
+        self.assertEqual(self.settings_after(packaged, "configure", ""), {"allow-backup-get": False, "limit-logs": True})
+        self.assertEqual(self.settings_after(packaged, "configure", "", has_data=True), {"allow-backup-get": False})
         self.assertEqual(self.settings_after(packaged, "configure", "0.8.2"), {})
         self.assertEqual(self.settings_after('{"debug": true}', "configure", ""), {"debug": True})
