@@ -1,5 +1,7 @@
-// Handlers that list, inspect, load, save, tag, remove and prune local images. The handlers that contact a
-// registry are in pull_push_import.cc.
+// Handlers that list, inspect, load, save, tag and remove local images. The handlers that contact a registry
+// are in pull_push_import.cc.
+#include "api/images/images.h"
+
 #include <fnmatch.h>
 
 #include <algorithm>
@@ -11,15 +13,12 @@
 #include "api/images/platform_param.h"
 #include "api/images/provenance.h"
 #include "base/text.h"
-#include "engine/containers/image_use.h"
-#include "engine/disk/disk_usage.h"
 #include "engine/images/load.h"
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/save.h"
 #include "image/progress.h"
 #include "image/reference.h"
 #include "model/image_json.h"
-#include "node/image_gc/image_census.h"
 #include "recovery/backups.h"
 #include "recovery/node/ledger.h"
 
@@ -59,9 +58,7 @@ static bool matches_reference_filter(const Filters& filters, const std::string& 
   });
 }
 
-// Sorts as Docker does, by the fully qualified name: "docker/a:1" precedes "b:latest", which is
-// docker.io/library/b.
-static std::vector<std::string> sort_by_full_name(std::vector<std::string> tags) {
+std::vector<std::string> sort_by_full_name(std::vector<std::string> tags) {
   const auto full = [](const std::string& tag) {
     const auto ref = parse_tagged_reference(tag);
     return ref ? ref->full() : tag;
@@ -322,7 +319,7 @@ static Task<Result<>> tag_image(ApiDeps& deps, Call& call) {
   co_return co_await call.reply(201);
 }
 
-static void append_removal(const ImageRemoval& removal, JsonArray& out) {
+void append_removal(const ImageRemoval& removal, JsonArray& out) {
   for (const auto& name : removal.untagged) out.push_back(JsonObject{{"Untagged", name}});
   for (const auto& id : removal.deleted) out.push_back(JsonObject{{"Deleted", id}});
 }
@@ -349,81 +346,9 @@ static Task<Result<>> remove_image(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-// Returns the tags that `image prune -a` removes from an image in use. Tags that containers refer to are
-// kept. If there is no such tag, the last one is kept.
-static std::vector<std::string> prunable_tags(ApiDeps& deps, const NamedImage& image) {
-  std::vector<std::string> prunable = sort_by_full_name(image.tags());
-  for (const auto& [id, container] : deps.containers.all()) {
-    auto ref = is_created_from(container->record, image) ? parse_tagged_reference(container->record.image_ref)
-                                                         : fail(Code::kNotFound, "");
-    if (!ref) continue;
-    // A container that was created from NAME:TAG@DIGEST keeps NAME:TAG.
-    ref->digest.clear();
-    std::erase(prunable, ref->familiar());
-  }
-  if (!prunable.empty() && prunable.size() == image.tags().size()) prunable.pop_back();
-  return prunable;
-}
-
-// Returns the bytes of each layer and its archive by chain ID, as `system df` counts them.
-static std::map<std::string, int64_t> layer_sizes(ApiDeps& deps) {
-  std::map<std::string, int64_t> sizes;
-  for (const auto& [chain_id, layer] : deps.images.layers().all())
-    sizes[chain_id] = layer.size_bytes + archive_bytes(deps.layers, layer);
-  return sizes;
-}
-
-static Task<Result<>> prune_images(ApiDeps& deps, Call& call) {
-  CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "label", "label!", "until"}));
-  CO_TRY(const auto dangling_filter, filters.get_bool("dangling"));
-  CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
-  const bool dangling = dangling_filter.value_or(true);
-  const std::set<std::string> service_images =
-      co_await find_service_images(deps.swarm, deps.images, deps.layers);
-  // Each candidate is the ID of an unused image, or a tag of an image that a container uses.
-  std::vector<std::string> candidates;
-  for (const NamedImage& named : deps.images.catalog().list()) {
-    const Image& image = *named.image;
-    const std::string& id = named.id();
-    bool running = false;
-    // A hidden image is the result of a build step, and belongs to the build cache.
-    if (named.is_hidden() || (dangling && !named.tags().empty()) || service_images.contains(id)) continue;
-    if (!filters.matches_labels("label", image.config.labels) ||
-        filters.matches_any_label("label!", image.config.labels) || (until && image.created_at > *until))
-      continue;
-    if (deps.containers.records().container_using_image(id, running).empty())
-      candidates.push_back(id);
-    else
-      std::ranges::copy(prunable_tags(deps, named), std::back_inserter(candidates));
-  }
-  // This also protects the variants and parents that would be removed together with a candidate.
-  const auto in_use = [&deps, &service_images](const std::string& image, bool& running) {
-    std::string user = deps.containers.records().container_using_image(image, running);
-    if (service_images.contains(image)) user = "of a service";
-    running |= !user.empty();  // a stopped container also prevents pruning
-    return user;
-  };
-  const std::map<std::string, int64_t> sizes = layer_sizes(deps);
-  JsonArray deleted;
-  for (const std::string& name : candidates) {
-    // Removal by ID is forced, so that it also succeeds for an image with several tags.
-    const bool by_id = name.starts_with("sha256:");
-    auto removed = co_await deps.images.remove(name, by_id, Images::Parents::kRemove, in_use);
-    // An image that cannot be removed, for example because a container now uses it, does not fail the prune.
-    if (removed) append_removal(*removed, deleted);
-  }
-  int64_t reclaimed = 0;
-  for (const auto& [chain_id, size] : sizes)
-    if (!deps.images.layer(chain_id)) reclaimed += size;
-  deps.events.publish("image", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
-  co_return co_await call.reply_json(
-      200, JsonObject{{"ImagesDeleted", null_if_empty(deleted)}, {"SpaceReclaimed", reclaimed}});
-}
-
 void add_image_routes(Api& api) {
   api.route("GET", "/images/json", Access::kRead, handle_list_images);
   api.route("POST", "/images/load", Access::kDeploy, load_images);
-  api.route("POST", "/images/prune", Access::kAdmin, prune_images);
   api.route("GET", "/images/get", Access::kDeploy, save_images_by_query);
   api.route("GET", "/images/{*}/get", Access::kDeploy, save_image);
   api.route("GET", "/images/{*}/json", Access::kRead, inspect_image);

@@ -29,6 +29,17 @@ static constexpr std::string_view kEngineRoutes[] = {
     "POST /exec/{}/resize",
     "GET /exec/{}/json",
     "GET /exec/{}/ws",
+    "GET /images/json",
+    "DELETE /images/{*}",
+    "POST /images/prune",
+    "GET /panal/image-prune-preview",
+    "POST /build/prune",
+    "GET /volumes",
+    "GET /volumes/{}",
+    "GET /panal/volume-usage",
+    "GET /panal/volumes/{}/files",
+    "POST /panal/volumes/{}/download",
+    "GET /panal/disk",
 };
 
 std::optional<std::string> take_engine_prefix(std::vector<std::string>& path) {

@@ -27,6 +27,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_exec_routes(*this);
   add_file_routes(*this);
   add_image_routes(*this);
+  add_image_prune_routes(*this);
   add_image_transfer_routes(*this);
   add_search_routes(*this);
   add_network_routes(*this);
@@ -35,6 +36,7 @@ Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
   add_removed_volume_routes(*this);
   add_local_copy_routes(*this);
   add_volume_data_routes(*this);
+  add_volume_content_routes(*this);
   add_swarm_routes(*this);
   add_backup_routes(*this);
   add_node_routes(*this);

@@ -1,4 +1,5 @@
-// GET /system/df: reports the disk usage of images, containers, volumes and the build cache.
+// GET /system/df reports the disk usage of images, containers, volumes and the build cache. GET /panal/disk
+// accounts for the whole disk of the data root.
 #include <algorithm>
 
 #include "api/access/gate.h"
@@ -277,6 +278,26 @@ static Task<Result<>> handle_disk_usage(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, out);
 }
 
-void add_disk_usage_routes(Api& api) { api.route("GET", "/system/df", Access::kRead, handle_disk_usage); }
+static Task<Result<>> handle_disk_consumers(ApiDeps& deps, Call& call) {
+  std::vector<DiskConsumer> measured = co_await deps.disk.measure();
+  CO_TRY(const DiskSpace space, disk_space(deps.system_info.data_root));
+  JsonArray consumers;
+  for (const DiskConsumer& consumer : rank_disk_consumers(space, std::move(measured))) {
+    JsonArray largest;
+    for (const DiskObject& object : consumer.largest)
+      largest.push_back(JsonObject{{"Name", object.name}, {"SizeBytes", object.size_bytes}});
+    consumers.push_back(JsonObject{
+        {"Kind", consumer.key}, {"SizeBytes", consumer.size_bytes}, {"Largest", std::move(largest)}});
+  }
+  const JsonObject out{{"UsedBytes", space.used_bytes},
+                       {"AvailableBytes", space.available_bytes},
+                       {"Consumers", std::move(consumers)}};
+  co_return co_await call.reply_json(200, out);
+}
+
+void add_disk_usage_routes(Api& api) {
+  api.route("GET", "/system/df", Access::kRead, handle_disk_usage);
+  api.route("GET", "/panal/disk", Access::kAdmin, handle_disk_consumers);
+}
 
 }  // namespace panal

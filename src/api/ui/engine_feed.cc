@@ -104,15 +104,18 @@ static Json container_row(const ApiDeps& deps, const Container& container) {
       .build();
 }
 
+// A port that is published on several addresses, such as for IPv4 and IPv6, is listed once.
 static Json ports_of(const Container& container) {
   JsonArray out;
+  std::set<std::tuple<uint16_t, uint16_t, std::string>> listed;
   for (const PublishedPort& port : container.ports)
-    out.push_back(Row()
-                      .with("published", port.host_port)
-                      .with("target", port.port)
-                      .with("protocol", port.protocol)
-                      .with("mode", "host")
-                      .build());
+    if (listed.emplace(port.host_port, port.port, port.protocol).second)
+      out.push_back(Row()
+                        .with("published", port.host_port)
+                        .with("target", port.port)
+                        .with("protocol", port.protocol)
+                        .with("mode", "host")
+                        .build());
   return out;
 }
 

@@ -56,12 +56,27 @@ static Task<Result<>> handle_images(ApiDeps& deps, Call& call) {
   co_return co_await call.reply_json(200, rows);
 }
 
+// Indexes the service IDs by the names of the volumes that their specs mount, whether or not they have tasks.
+static std::map<std::string, std::set<std::string>> services_by_volume(ApiDeps& deps) {
+  std::map<std::string, std::set<std::string>> out;
+  const ManagerPtr manager = deps.swarm.manager();
+  if (!manager) return out;
+  for (const auto& [id, service] : manager->store().services)
+    for (const Mount& mount : service.spec.task.container.mounts)
+      if (mount.type == "volume") out[mount.source].insert(id);
+  return out;
+}
+
 static Task<Result<>> handle_volumes(ApiDeps& deps, Call& call) {
   const auto responses = co_await query_nodes(deps, query_for_all_nodes(deps, {.volumes = true}));
+  auto services = services_by_volume(deps);
   JsonArray rows;
   for (const auto& [node_id, response] : responses)
     for (const NodeVolume& volume : response.volumes)
-      rows.push_back(JsonObject{{"name", volume.name}, {"driver", volume.driver}, {"node", node_id}});
+      rows.push_back(JsonObject{{"name", volume.name},
+                                {"driver", volume.driver},
+                                {"node", node_id},
+                                {"services", json_array(services[volume.name])}});
   co_return co_await call.reply_json(200, rows);
 }
 

@@ -58,7 +58,7 @@ Task<std::vector<DiskConsumer>> DiskUsage::consumers() {
   const bool changed = std::llabs(space->used_bytes - measured_used_bytes_) > space->used_bytes / 100;
   if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
     measuring_ = true;
-    scope_.spawn(measure(space->used_bytes));
+    scope_.spawn(refresh(space->used_bytes));
     // After the timeout, the caller gets the last result.
     co_await measured_.wait_until(deps_.loop, [this] { return !measuring_; }, kMeasurementWait);
   }
@@ -72,12 +72,16 @@ Task<std::optional<std::string>> DiskUsage::warning() {
   co_return disk_warning(deps_.data_root, *space, std::move(measured));
 }
 
-Task<void> DiskUsage::measure(int64_t used_bytes) {
+Task<std::vector<DiskConsumer>> DiskUsage::measure() {
   std::vector<DiskConsumer> consumers;
   co_await measure_images(consumers);
   co_await measure_containers(consumers);
   co_await measure_volumes(consumers);
-  consumers_ = std::move(consumers);
+  co_return consumers;
+}
+
+Task<void> DiskUsage::refresh(int64_t used_bytes) {
+  consumers_ = co_await measure();
   measured_used_bytes_ = used_bytes;
   measured_at_ = deps_.loop.now();
   measuring_ = false;
@@ -87,6 +91,8 @@ Task<void> DiskUsage::measure(int64_t used_bytes) {
 Task<void> DiskUsage::measure_images(std::vector<DiskConsumer>& consumers) {
   DiskConsumer images{"images", "Remove unused images with docker image prune -a."};
   DiskConsumer cache{"build cache", "Remove the build cache with docker builder prune."};
+  images.key = "images";
+  cache.key = "build-cache";
   images.command = "panal image prune -a";
   cache.command = "panal builder prune";
   std::set<std::string> counted;
@@ -113,8 +119,10 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
     logs.add(live->record.name, logged);
     layers.add(live->record.name, written);
   }
-  logs.command = "panal logs --tail 20 " + shell_quote(logs.largest);
-  layers.command = "panal diff " + shell_quote(layers.largest);
+  logs.key = "logs";
+  layers.key = "containers";
+  if (!logs.largest.empty()) logs.command = "panal logs --tail 20 " + shell_quote(logs.largest[0].name);
+  if (!layers.largest.empty()) layers.command = "panal diff " + shell_quote(layers.largest[0].name);
   consumers.push_back(std::move(logs));
   consumers.push_back(std::move(layers));
 }
@@ -122,6 +130,7 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
 Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
   DiskConsumer volumes{"volumes",
                        "List them with docker system df -v, and delete the data that you do not need."};
+  volumes.key = "volumes";
   volumes.command = "panal system df -v";
   std::vector<Volume> local;
   for (const auto& [name, volume] : deps_.volumes.all())
@@ -140,6 +149,7 @@ Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
   consumers.push_back(std::move(volumes));
   // The volumes in the pool's image are on a file system of their own, so they were skipped above.
   DiskConsumer pool{"cluster volumes", "Remove the snapshots and replicas that you do not need."};
+  pool.key = "cluster-volumes";
   pool.command = "panal volume status";
   pool.size_bytes = allocated_bytes(deps_.data_root + "/pool/image");
   if (pool.size_bytes > 0) consumers.push_back(std::move(pool));

@@ -1,6 +1,5 @@
-// DiskUsage measures what fills the data root's disk, for `docker info` and the list of problems. It measures
-// only on request, and only while the disk is almost full. The daemon owns it, and it runs on the event
-// loop's thread.
+// DiskUsage measures what fills the data root's disk, for `docker info`, the list of problems and the web UI.
+// It measures only on request. The daemon owns it, and it runs on the event loop's thread.
 #pragma once
 #include <optional>
 
@@ -31,9 +30,11 @@ class DiskUsage {
   Task<std::vector<DiskConsumer>> consumers();
   // Returns the warning for `docker info`, or nullopt while the disk has room. It waits like consumers().
   Task<std::optional<std::string>> warning();
+  // Measures now, however full the disk is and however long that takes.
+  Task<std::vector<DiskConsumer>> measure();
 
  private:
-  Task<void> measure(int64_t used_bytes);
+  Task<void> refresh(int64_t used_bytes);
   Task<void> measure_images(std::vector<DiskConsumer>& consumers);
   Task<void> measure_containers(std::vector<DiskConsumer>& consumers);
   Task<void> measure_volumes(std::vector<DiskConsumer>& consumers);

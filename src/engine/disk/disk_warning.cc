@@ -14,9 +14,10 @@ static constexpr size_t kConsumersShown = 3;
 
 void DiskConsumer::add(const std::string& object, int64_t bytes) {
   size_bytes += bytes;
-  if (bytes <= largest_bytes) return;
-  largest = object;
-  largest_bytes = bytes;
+  if (bytes <= 0) return;
+  largest.insert(std::ranges::upper_bound(largest, bytes, std::greater{}, &DiskObject::size_bytes),
+                 {object, bytes});
+  if (largest.size() > kMaxLargest) largest.pop_back();
 }
 
 static bool lacks_bytes(const DiskSpace& space) {
@@ -32,13 +33,15 @@ static std::string size_text(int64_t bytes) { return human_size(static_cast<doub
 static std::string describe(const DiskConsumer& consumer) {
   std::string text = consumer.name + " " + size_text(consumer.size_bytes);
   if (consumer.largest.empty()) return text;
-  return fmt::format("{} (largest: {}, {})", text, consumer.largest, size_text(consumer.largest_bytes));
+  return fmt::format("{} (largest: {}, {})", text, consumer.largest[0].name,
+                     size_text(consumer.largest[0].size_bytes));
 }
 
 std::vector<DiskConsumer> rank_disk_consumers(const DiskSpace& space, std::vector<DiskConsumer> consumers) {
   int64_t other_bytes = space.used_bytes;
   for (const DiskConsumer& consumer : consumers) other_bytes -= consumer.size_bytes;
-  consumers.push_back({"other files on this disk", "Find the other files with du -x.", other_bytes});
+  consumers.push_back({"other files on this disk", "Find the other files with du -x.",
+                       std::max<int64_t>(other_bytes, 0), "other"});
   std::ranges::stable_sort(consumers, std::greater{}, &DiskConsumer::size_bytes);
   return consumers;
 }

@@ -7,14 +7,22 @@
 
 namespace panal {
 
+// A container or a volume.
+struct DiskObject {
+  std::string name;
+  int64_t size_bytes = 0;
+};
+
 // One kind of data below the data root.
 struct DiskConsumer {
+  static constexpr size_t kMaxLargest = 10;
+
   std::string name;    // "container logs"
   std::string remedy;  // how a user frees the space
   int64_t size_bytes = 0;
-  std::string largest = {};  // the name of the container or volume that has the most
-  int64_t largest_bytes = 0;
-  std::string command = {};  // It shows what is large, or asks before it deletes anything.
+  std::string key = {};                  // "logs"; it identifies the kind in the API
+  std::vector<DiskObject> largest = {};  // the largest first, and none that is empty
+  std::string command = {};              // It shows what is large, or asks before it deletes anything.
 
   void add(const std::string& object, int64_t bytes);
 };

@@ -15,6 +15,15 @@ TEST_CASE("disk warning: it begins at 85% of the space or the inodes, unless 20 
   CHECK(disk_warning("/data", {kMegabyte, 99 * kMegabyte, 900, 100}, {}).contains("90% of its inodes"));
 }
 
+TEST_CASE("disk warning: a consumer keeps its largest objects in order") {
+  DiskConsumer volumes{"volumes", ""};
+  for (const int size : {3, 12, 0, 1, 7, 2, 11, 4, 10, 5, 9, 6, 8}) volumes.add(std::to_string(size), size);
+  CHECK(volumes.size_bytes == 78);
+  REQUIRE(volumes.largest.size() == DiskConsumer::kMaxLargest);
+  CHECK(volumes.largest.front().name == "12");
+  CHECK(volumes.largest.back().name == "3");
+}
+
 TEST_CASE("disk warning: it names the largest consumers and the remedy for the first") {
   DiskConsumer logs{"container logs", "Limit them."};
   logs.add("quiet", kMegabyte);
