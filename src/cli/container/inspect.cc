@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "cli/attach/stream_copier.h"
+#include "cli/command/node_flag.h"
 #include "cli/container/commands.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
@@ -133,6 +134,7 @@ static Result<int> search_container_logs(Session& session) {
 
 Result<int> show_logs(Session& session) {
   if (searches_log_history(session.args)) return search_container_logs(session);
+  TRYV(apply_node_flag(session));
   const std::string& name = session.args.positional[0];
   TRY(const client::ContainerDetails container, session.client.containers().inspect(name));
   TRY(const client::LogOptions options, parse_log_flags(session.args));
