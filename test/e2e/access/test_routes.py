@@ -14,9 +14,10 @@ OPEN_ROUTES = {
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
         /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/git /panal/projects /panal/services/{}/verdict
         /panal/volume-problems /panal/stacks/{}/deployments /panal/stacks/{}/deployments/{} /panal/stacks/{}/project /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
-        /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
-    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes",
-    "logs": "GET /containers/{}/logs /services/{}/logs /tasks/{}/logs",
+        /panal/history/events /panal/history/usage /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
+    "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes " + " ".join(
+        "/panal/nodes/{}/engine" + path for path in "/containers/json /containers/{*}/json /containers/{}/stats /images/json /volumes /volumes/{}".split()),
+    "logs": "GET /containers/{}/logs /panal/history/logs /services/{}/logs /tasks/{}/logs",
     "deploy": """GET /distribution/{*}/json /images/get /images/search /images/{*}/attestations /images/{*}/get /panal/stacks/{}/queue/{}
         POST /auth /build /build/cancel /configs/create /configs/{}/update /grpc /images/create /images/load /images/{*}/push /images/{*}/tag /networks/create
         /panal/stacks/{}/cancel /panal/stacks/{}/deploy /panal/stacks/{}/deployments/{} /panal/stacks/{}/preview /panal/stacks/{}/rollback /secrets/create /secrets/{}/update /services/create
