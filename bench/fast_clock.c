@@ -1,5 +1,5 @@
-// Lets bench/history skip time in a daemon: LD_PRELOAD, with FAST_CLOCK naming a file of eight bytes. It holds
-// the seconds that are added to all clocks.
+// Lets bench/history skip time in a daemon: LD_PRELOAD, with FAST_CLOCK naming a file of eight bytes. It
+// holds the seconds that are added to all clocks.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -114,7 +114,7 @@ struct HostFacts {
   HostTools tools;
 };
 
-// Runs all checks. NodeInspector (api/doctor/node_inspector.h) and daemon/host_facts.h collect the facts.
+// Runs all checks. NodeInspector (monitor/node_inspector.h) and daemon/host_facts.h collect the facts.
 std::vector<Problem> check_host(const HostFacts& facts);
 std::vector<Problem> find_host_hints(const HostFacts& facts);
 

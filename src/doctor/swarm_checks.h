@@ -8,7 +8,7 @@
 namespace panal {
 
 // The result of the survey for one node. In the survey, the manager that runs `panal doctor` requests each
-// node's host checks and has the nodes probe each other's ports; see api/doctor/swarm_survey.h.
+// node's host checks and has the nodes probe each other's ports; see monitor/swarm_survey.h.
 struct NodeSurvey {
   enum class Status { kChecked, kOlderRelease, kUnreachable };
   Status status = Status::kUnreachable;

@@ -91,7 +91,10 @@ std::optional<TimelineEvent> ContainerEventMapper::map(const Container& containe
   }
   if (event.type == EventType::kOther || !has_history(container)) return std::nullopt;
   event.workload = workload_of(container);
-  event.container = recorded_name(container);
+  // Each restart of a task has a new ID at the end of its name.
+  event.container = container.managed_by_swarm
+                        ? plain_name(container.name.substr(0, container.name.rfind('.')))
+                        : recorded_name(container);
   return event;
 }
 

@@ -61,7 +61,10 @@ void NodeHistory::record_reboot() {
 
 void NodeHistory::on_container_event(const Container& container, const std::string& action) {
   if (action == "destroy") logs_.compress_soon();
-  if (auto event = container_events_.map(container, action)) journal_.record(std::move(*event));
+  std::optional<TimelineEvent> event = container_events_.map(container, action);
+  if (!event) return;
+  if (event->type == EventType::kExited && !has_started_) event->detail = "noticed when the daemon started";
+  journal_.record(std::move(*event));
 }
 
 Task<void> NodeHistory::hold_log(LivePtr live) {
@@ -116,6 +119,7 @@ Task<void> NodeHistory::record_usage() {
 }
 
 Task<void> NodeHistory::run() {
+  has_started_ = true;
   logs_.compress_soon();
   int64_t count = 0;
   do {
@@ -153,6 +157,20 @@ Task<Result<Report>> NodeHistory::search_logs(Query query) {
   });
 }
 
+// A container's own log is not part of the history, but would become so. The report names each as a gap.
+Task<Result<Report>> NodeHistory::remove(Query query) {
+  Report report;
+  for (const auto& [id, live] : deps_.containers.all())
+    if (const auto origin = log_origin_of(live->record);
+        origin && query.selects(origin->workload, origin->container))
+      report.gaps.push_back({"", fmt::format("the {} container {} keeps its own log until it is removed",
+                                             name_of(live->record.state.phase), live->record.name)});
+  CO_TRY(const size_t chunk_count, co_await logs_.remove(query));
+  CO_TRY(const size_t line_count, co_await journal_.remove(query));
+  report.has_found_name = chunk_count + line_count > 0;
+  co_return report;
+}
+
 Task<Result<Report>> NodeHistory::respond(Query query) {
   switch (query.topic) {
     case Topic::kEvents:
@@ -165,9 +183,7 @@ Task<Result<Report>> NodeHistory::respond(Query query) {
     case Topic::kDeletion:
       break;
   }
-  CO_TRYV(co_await logs_.remove(query));
-  CO_TRYV(co_await journal_.remove(query));
-  co_return Report{};
+  co_return co_await remove(std::move(query));
 }
 
 }  // namespace panal::history

@@ -40,6 +40,7 @@ class NodeHistory {
   Task<void> run();
   Task<void> record_usage();
   Task<Result<Report>> search_logs(Query query);
+  Task<Result<Report>> remove(Query query);
 
   const Deps deps_;
   const std::string directory_ = deps_.data_root + "/history";
@@ -47,6 +48,7 @@ class NodeHistory {
   RetainedLogs logs_;
   ContainerEventMapper container_events_;
   SwarmEventMapper swarm_events_;
+  bool has_started_ = false;
   CancelToken stop_;
   Scope scope_;
 };

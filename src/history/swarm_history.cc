@@ -109,6 +109,7 @@ Task<Result<Report>> SwarmHistory::find(Query query, std::string node) {
       if (query.selects(line.workload, line.container)) merged.lines.push_back(std::move(line));
     }
     merged.is_truncated |= report.is_truncated;
+    merged.has_found_name |= report.has_found_name;
     if (!report.events.empty()) merged.is_truncated |= keep_newest(merged.events, query.limit);
     if (!report.lines.empty()) merged.is_truncated |= keep_newest(merged.lines, query.limit);
     return {};

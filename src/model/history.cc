@@ -52,7 +52,7 @@ std::optional<Workload> Workload::parse(std::string_view key) {
 static bool has_name(const Workload& workload, std::string_view container, const std::string& name) {
   const bool is_task = workload.kind == OwnerKind::kStack || workload.kind == OwnerKind::kService;
   return workload.owner == name || workload.name() == name || container == name ||
-         (is_task && container.starts_with(name + "."));
+         (is_task && (container.starts_with(name + ".") || name.starts_with(std::string(container) + ".")));
 }
 
 bool Query::selects(const Workload& workload, std::string_view container) const {

@@ -58,7 +58,7 @@ struct TimelineEvent {
   Workload workload;
   EventType type = EventType::kOther;
   std::string detail = {};
-  std::string container = {};  // of the latest repetition
+  std::string container = {};  // for a task, its slot, such as "web.1"
   std::optional<int64_t> exit_code = {};
   WallTime time = {}, first_time = {};
   int64_t count = 1;
@@ -111,6 +111,7 @@ struct Report {
   std::string usage = {};     // only between nodes; see history/records/usage_points.h
   bool is_truncated = false;  // There may be older results.
   std::vector<Gap> gaps = {};
+  bool has_found_name = false;  // For logs and deletions: something has the name.
 };
 
 template <class A>
@@ -182,6 +183,7 @@ void fields(A& a, Report& report) {
   a.opt("Usage", report.usage);
   a.opt("Truncated", report.is_truncated);
   a.opt("Unreachable", report.gaps);
+  a.opt("Found", report.has_found_name);
 }
 
 }  // namespace panal::history

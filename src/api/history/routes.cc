@@ -53,10 +53,12 @@ static Task<Result<>> handle_list(SwarmHistory& history, Topic topic, ApiDeps& d
   CO_TRY(Query query, parse_list_query(deps, call, topic));
   CO_TRY(const Report report, co_await history.find(std::move(query), call.request().param("node")));
   JsonObject response{{"Truncated", report.is_truncated}, {"Unreachable", to_json(report.gaps)}};
-  if (topic == Topic::kEvents)
+  if (topic == Topic::kEvents) {
     response["Events"] = to_json(report.events);
-  else
+  } else {
     response["Lines"] = to_json(report.lines);
+    response["Found"] = report.has_found_name;
+  }
   co_return co_await call.reply_json(200, response);
 }
 
@@ -122,7 +124,8 @@ static Task<Result<>> handle_deletion(SwarmHistory& history, ApiDeps& deps, Call
   CO_TRY(Query query, parse_selection(deps, call, Topic::kDeletion));
   call.object = query.name;
   CO_TRY(const Report report, co_await history.find(std::move(query), call.request().param("node")));
-  co_return co_await call.reply_json(200, JsonObject{{"Unreachable", to_json(report.gaps)}});
+  co_return co_await call.reply_json(
+      200, JsonObject{{"Found", report.has_found_name}, {"Unreachable", to_json(report.gaps)}});
 }
 
 void add_routes(Api& api, SwarmHistory& history) {

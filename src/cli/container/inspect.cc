@@ -123,17 +123,9 @@ Result<int> show_ports(Session& session) {
   return 0;
 }
 
-// A name also stands for the earlier containers that had it, and need not exist anymore.
-static Result<int> search_container_logs(Session& session) {
-  std::string name = session.args.positional[0];
-  if (const auto container = session.client.containers().inspect(name);
-      container && container->id.starts_with(name))
-    name = container->name.substr(container->name.starts_with('/'));
-  return search_log_history(session.client, session.args, {name});
-}
-
 Result<int> show_logs(Session& session) {
-  if (searches_log_history(session.args)) return search_container_logs(session);
+  if (searches_log_history(session.args))
+    return search_log_history(session.client, session.args, session.args.positional);
   TRYV(apply_node_flag(session));
   const std::string& name = session.args.positional[0];
   TRY(const client::ContainerDetails container, session.client.containers().inspect(name));

@@ -6,7 +6,6 @@
 #include "base/terminal_text.h"
 #include "cli/command/session.h"
 #include "cli/history/requests.h"
-#include "cli/options/filters.h"
 #include "cli/terminal/stdio.h"
 
 namespace panal::cli {
@@ -23,7 +22,7 @@ static Result<int64_t> parse_history_tail(const Args& args) {
 
 static Result<> add_newest_lines(const client::Client& client, const Args& args, const std::string& name,
                                  int64_t count, history::Report& total) {
-  TRY(client::TimeRange range, parse_time_range(args));
+  TRY(client::TimeRange range, parse_history_period(args));
   for (;;) {
     client::Query query("/panal/history/logs");
     query.add("name", name).add("limit", std::to_string(std::min(count, history::kMaxResults)));
@@ -32,6 +31,7 @@ static Result<> add_newest_lines(const client::Client& client, const Args& args,
     TRY(const history::Report page, from_json<history::Report>(response));
     total.lines.insert(total.lines.end(), page.lines.begin(), page.lines.end());
     total.gaps.insert(total.gaps.end(), page.gaps.begin(), page.gaps.end());
+    total.has_found_name |= page.has_found_name;
     count -= std::ssize(page.lines);
     if (!page.is_truncated || page.lines.empty() || count <= 0) {
       total.is_truncated |= page.is_truncated;
@@ -56,7 +56,9 @@ Result<int> search_log_history(const client::Client& client, const Args& args,
       return fail(Code::kInvalid, std::string("--") + flag + " cannot be used with --history or --grep");
   TRY(const int64_t count, parse_history_tail(args));
   history::Report report;
-  for (const std::string& name : names) TRYV(add_newest_lines(client, args, name, count, report));
+  for (const std::string& name : names)
+    TRYV(add_newest_lines(client, args, resolve_history_name(client, args, name), count, report));
+  if (!report.has_found_name && report.gaps.empty()) return unknown_history_name("log", join(names, " or "));
   std::ranges::stable_sort(report.lines, std::greater(), &history::FoundLine::time);
 
   const bool has_prefix = !args.get_bool("raw") && !args.get_bool("no-log-prefix");

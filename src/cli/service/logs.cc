@@ -142,12 +142,8 @@ Result<LogSource> find_log_source(const client::Client& client, const std::strin
 }  // namespace
 
 Result<int> show_service_logs(Session& session) {
-  if (searches_log_history(session.args)) {
-    // A service that has been removed is known only by its name.
-    const auto service = session.client.services().inspect(session.args.positional[0]);
-    return search_log_history(session.client, session.args,
-                              {service ? service->typed_spec.name : session.args.positional[0]});
-  }
+  if (searches_log_history(session.args))
+    return search_log_history(session.client, session.args, session.args.positional);
   TRY(const LogSource source, find_log_source(session.client, session.args.positional[0]));
   TRY(client::LogOptions options, parse_log_flags(session.args));
   // The stream of a TTY has no frames, so its lines cannot be attributed to tasks.

@@ -88,10 +88,10 @@ static Result<> remove_chunk(const ChunkFile& chunk) {
   return {};
 }
 
-Result<> LogArchive::remove(const Query& query) const {
+Result<size_t> LogArchive::remove(const Query& query) const {
   TRY(const std::vector<ChunkFile> chunks, list(query));
   for (const ChunkFile& chunk : chunks) TRYV(remove_chunk(chunk));
-  return {};
+  return chunks.size();
 }
 
 Result<> LogArchive::remove(const LogOrigin& origin) const {

@@ -22,7 +22,8 @@ class LogArchive {
   // Stores the log's newest `max_bytes`, and returns what that costs of the budget.
   Result<int64_t> add(const LogOrigin& origin, std::vector<OpenLogFile> files, size_t max_bytes) const;
   Result<std::vector<ChunkFile>> list(const Query& query) const;
-  Result<> remove(const Query& query) const;
+  // Returns the number of chunks.
+  Result<size_t> remove(const Query& query) const;
   // Deletes what an interrupted add() has stored.
   Result<> remove(const LogOrigin& origin) const;
   // Deletes what has expired, and then the oldest chunks of the largest workloads until the rest fits into

@@ -4,12 +4,11 @@
 #include <sys/stat.h>
 
 #include "engine/logs/json_file_writer.h"
-#include "engine/logs/log_reader.h"
 
 namespace panal::history {
 
-static constexpr size_t kMaxEntryBytes = 256 << 10;  // the longest line, with every byte escaped
-static constexpr size_t kMaxUnfinishedLineLag = 64 << 10;
+static constexpr size_t kMaxEntryBytes = 256 << 10;  // the longest entry, with every byte escaped
+static constexpr size_t kMaxJoinedLineBytes = 256 << 10;
 
 static Result<> read_status(OpenLogFile& file) {
   struct stat status{};
@@ -44,10 +43,20 @@ Result<std::vector<OpenLogFile>> open_log_files(const std::string& directory, co
   return files;
 }
 
-ChunkReader::ChunkReader()
-    : joiner_(kMaxUnfinishedLineLag, [this](const LineJoiner<WallTime>::Line& line) {
-        chunk_.add({line.time, line.stream == 2}, line.text);
-      }) {}
+void ChunkReader::add_entry(const LogLine& entry) {
+  const bool is_stderr = entry.stream == 2, is_complete = entry.text.ends_with('\n');
+  UnfinishedLine& line = unfinished_[is_stderr];
+  line.stamp = {entry.time, is_stderr};
+  line.text.append(entry.text, 0, entry.text.size() - is_complete);
+  if (!is_complete && line.text.size() < kMaxJoinedLineBytes) return;
+  chunk_.add(line.stamp, line.text);
+  line.text.clear();
+}
+
+void ChunkReader::finish() {
+  for (UnfinishedLine& line : unfinished_)
+    if (!line.text.empty()) chunk_.add(line.stamp, std::exchange(line.text, {}));
+}
 
 Result<> ChunkReader::read(const OpenLogFile& file, size_t chunk_index) {
   // It includes the byte before the chunk, which shows whether an entry begins at the chunk's start.
@@ -61,12 +70,7 @@ Result<> ChunkReader::read(const OpenLogFile& file, size_t chunk_index) {
   for (size_t end = 0; begin < lead + kChunkBytes; begin = end + 1) {
     end = text.find('\n', begin);
     if (end == std::string_view::npos) break;
-    offset_ += end - begin;
-    const std::optional<LogLine> entry = parse_log_line(text.substr(begin, end - begin));
-    if (!entry) continue;
-    const bool is_complete = entry->text.ends_with('\n');
-    const std::string_view part(entry->text.data(), entry->text.size() - is_complete);
-    joiner_.add({entry->stream, entry->time, part, is_complete}, offset_);
+    if (const auto entry = parse_log_line(text.substr(begin, end - begin))) add_entry(*entry);
   }
   return {};
 }

@@ -1,7 +1,7 @@
 // Reads a container's own log files as chunks. Every function blocks.
 #pragma once
 #include "base/fd.h"
-#include "engine/logs/line_joiner.h"
+#include "engine/logs/log_reader.h"
 #include "history/logs/log_chunk.h"
 #include "model/history.h"
 
@@ -38,20 +38,21 @@ Result<std::vector<OpenLogFile>> open_log_files(const std::string& directory, co
 // Joins the parts of a line, also across the chunks that it reads in order.
 class ChunkReader {
  public:
-  ChunkReader();
-  ChunkReader(const ChunkReader&) = delete;
-  ChunkReader& operator=(const ChunkReader&) = delete;
-
   // Adds the entries that begin in this part of the file.
   Result<> read(const OpenLogFile& file, size_t chunk_index);
   // Adds the unfinished lines.
-  void finish() { joiner_.flush(); }
+  void finish();
   LogChunk take() { return std::exchange(chunk_, {}); }
 
  private:
+  struct UnfinishedLine {
+    LineStamp stamp;
+    std::string text;
+  };
+  void add_entry(const LogLine& entry);
+
   LogChunk chunk_;
-  LineJoiner<WallTime> joiner_;
-  size_t offset_ = 0;  // in everything that has been read
+  std::array<UnfinishedLine, 2> unfinished_;  // of stdout and of stderr
 };
 
 }  // namespace panal::history

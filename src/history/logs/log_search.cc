@@ -57,7 +57,10 @@ void LogSearch::collect(const LogOrigin& origin, const std::vector<LineMatch>& m
     if (match.index >= stamps.size()) continue;
     const LineStamp& stamp = stamps[match.index];
     if (!query_.covers(stamp.time) || stamp.time < oldest) continue;
-    if (count++ > query_.limit && stamp.time < lines.back().time) break;
+    if (count++ >= query_.limit && stamp.time < lines.back().time) {
+      report_.is_truncated = true;
+      break;
+    }
     lines.push_back({origin.workload, origin.container, stamp.time, stamp.is_stderr, to_utf8(match.text)});
   }
   if (count > 0) report_.is_truncated |= keep_newest(lines, query_.limit);

@@ -127,14 +127,17 @@ Task<Result<Report>> RetainedLogs::search(Query query,
 
   const auto work = [&]() -> Result<Report> {
     TRY(std::vector<ChunkFile> chunks, archive_.list(query));
+    const bool has_found_name = !logs.empty() || !chunks.empty();
     for (OpenLog& log : logs) search.search(std::move(log), deps_.directory);
     search.search(std::move(chunks));
-    return search.take_report();
+    Report report = search.take_report();
+    report.has_found_name = has_found_name;
+    return report;
   };
   co_return co_await blocking(deps_.loop, work, Lane::kLong);
 }
 
-Task<Result<>> RetainedLogs::remove(Query query) {
+Task<Result<size_t>> RetainedLogs::remove(Query query) {
   const auto lock = co_await archive_mutex_.lock(deps_.loop);
   co_await compress_removed();
   archive_cost_.reset();

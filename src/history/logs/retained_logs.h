@@ -41,7 +41,8 @@ class RetainedLogs {
 
   // Calls `list_current` when it is ready to open the files.
   Task<Result<Report>> search(Query query, std::function<std::vector<CurrentLog>()> list_current);
-  Task<Result<>> remove(Query query);
+  // Returns the number of files.
+  Task<Result<size_t>> remove(Query query);
 
  private:
   struct Held {

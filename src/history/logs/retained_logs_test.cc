@@ -46,7 +46,7 @@ class LogWorld {
   void write(const Box& box, const std::string& text, char tag = 'F') {
     const Fd file(
         ::open(raw_log_path(box.directory).c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
-    REQUIRE(write_all(file.get(), fmt::format("{} stdout {} {}\n", rfc3339_nano(now_ += 1us), tag, text)));
+    REQUIRE(write_all(file.get(), fmt::format("{} stdout {} {}\n", rfc3339_nano(now), tag, text)));
   }
   static void convert(const Box& box) {
     JsonLog log(box.directory, box.origin.id, {0, 1000}, "boot");
@@ -102,13 +102,13 @@ class LogWorld {
 
   test::ImmediateLoop loop;
   std::string root;
+  WallTime now = WallTime(1'700'000'000s);
   LogRoom room{1 << 30};
   std::map<std::string, Box> boxes;
   std::optional<RetainedLogs> logs;
 
  private:
   int created_count_ = 0;
-  WallTime now_ = WallTime(1'700'000'000s);
 };
 
 // Kills the daemon at one of the points of a removal, which the next daemon completes.
@@ -140,7 +140,8 @@ TEST_CASE("history: no log line is lost or repeated across rotation, replacement
     for (int step = 0; step < 60; ++step) {
       if (world.boxes.empty() || random() % 10 == 0) world.create(random() % 2 ? "web" : "db", random() % 2);
       LogWorld::Box& box = std::next(world.boxes.begin(), random() % world.boxes.size())->second;
-      for (uint64_t count = random() % 4; count > 0; --count) {
+      world.now += 1us;  // conmon gives one time to all lines of a write.
+      for (uint64_t count = random() % 6; count > 0; --count) {
         const bool is_split = random() % 4 == 0;
         if (is_split) world.write(box, "split ", 'P');
         world.write(box, fmt::format("line {}", written.size()));
@@ -152,7 +153,7 @@ TEST_CASE("history: no log line is lost or repeated across rotation, replacement
       if (action == 4) world.remove(box);
       if (action == 5) remove_with_crash(world, box, random() % 8);
       if (action == 6 || step == 59)
-        REQUIRE(world.lines({.name = "shop", .limit = 20 + static_cast<int64_t>(random() % 50)}) == written);
+        REQUIRE(world.lines({.name = "shop", .limit = 5 + static_cast<int64_t>(random() % 50)}) == written);
     }
   }
 }
@@ -162,8 +163,10 @@ TEST_CASE("history: lines at the borders of chunks are found once, before and af
   const LogWorld::Box& box = world.create("web", false);
   const std::string padding(8000, 'x');
   std::vector<std::string> written;
-  while (written.size() < 2.5 * kChunkBytes / padding.size())
+  while (written.size() < 2.5 * kChunkBytes / padding.size()) {
+    world.now += 1us;
     world.write(box, written.emplace_back(std::to_string(written.size()) + padding));
+  }
   CHECK((world.lines({.name = "shop_web"}) == written));
   world.remove(box);
   CHECK((world.lines({.name = "shop-web-1"}) == written));
@@ -190,11 +193,21 @@ TEST_CASE("history: a pattern applies to each line's text") {
   CHECK(world.search({.name = "shop", .pattern = "("}).error().code == Code::kInvalid);
 }
 
+TEST_CASE("history: a line that its driver has split is searched as one") {
+  LogWorld world;
+  const LogWorld::Box& box = world.create("web", true);
+  world.write(box, "first", 'P');
+  for (int i = 0; i < 5; ++i) world.write(box, std::string(8000, 'x'), 'P');
+  world.write(box, "last");
+  CHECK(world.lines({.name = "shop", .pattern = "^first.*last$"}).size() == 1);
+}
+
 TEST_CASE("history: a noisy service evicts only its own oldest logs") {
   LogWorld world;
   world.room.budget_bytes = 160 << 10;
   for (int i = 0; i < 30; ++i) {
     const LogWorld::Box& box = world.create(i < 2 ? "quiet" : "noisy", false);
+    world.now += 1us;
     world.write(box, std::to_string(i));
     world.remove(box);
   }
@@ -215,6 +228,7 @@ TEST_CASE("history: a damaged chunk is reported, and a full disk retains nothing
   LogWorld world;
   for (const char* text : {"first", "second", "third"}) {
     const LogWorld::Box& box = world.create("web", false);
+    world.now += 1us;
     world.write(box, text);
     world.room.is_disk_full = text == std::string("third");
     world.remove(box);

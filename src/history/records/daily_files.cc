@@ -35,20 +35,21 @@ Result<> DailyFiles::replace(Day day, std::string_view lines) const {
 
 void DailyFiles::remove(Day day) const { ::unlink(path(day).c_str()); }
 
-Result<> DailyFiles::remove_lines(const std::function<bool(std::string_view)>& is_removed) const {
+Result<size_t> DailyFiles::remove_lines(const std::function<bool(std::string_view)>& is_removed) const {
   TRY(const std::vector<Day> all, days());
+  size_t count = 0;
   for (const Day day : all) {
     std::string kept;
-    bool has_changed = false;
+    const size_t count_before = count;
     TRYV(read(day, [&](std::string_view line) {
       if (is_removed(line))
-        has_changed = true;
+        ++count;
       else
         kept.append(line).push_back('\n');
     }));
-    if (has_changed) TRYV(replace(day, kept));
+    if (count > count_before) TRYV(replace(day, kept));
   }
-  return {};
+  return count;
 }
 
 Result<std::vector<Day>> DailyFiles::days() const {

@@ -23,7 +23,8 @@ class DailyFiles {
   Result<> append(Day day, std::string_view lines, Durability durability) const;
   Result<> replace(Day day, std::string_view lines) const;
   void remove(Day day) const;
-  Result<> remove_lines(const std::function<bool(std::string_view)>& is_removed) const;
+  // Returns their number.
+  Result<size_t> remove_lines(const std::function<bool(std::string_view)>& is_removed) const;
 
   // These return the oldest day first. A batch is in the file of the day on which it was written, so the
   // second one includes the day after `until`.

@@ -11,17 +11,16 @@ static constexpr size_t kMaxCountedEvents = 1000;
 // This is longer than a batch, so the counts of consecutive batches add up.
 static constexpr Duration kMaxRepetitionGap = 10min;
 
-// It lacks the container, because each restart of a task has a new one.
 static std::string identity_of(const TimelineEvent& event) {
-  return event.workload.key() + " " + event.node + " " + std::string(name_of(event.type)) + " " +
-         std::to_string(event.exit_code.value_or(-1)) + " " + event.detail;
+  return event.workload.key() + " " + event.container + " " + event.node + " " +
+         std::string(name_of(event.type)) + " " + std::to_string(event.exit_code.value_or(-1)) + " " +
+         event.detail;
 }
 
 static void add_repetition(TimelineEvent& total, const TimelineEvent& next) {
   if (total.count == 0) total.first_time = next.first_time;
   total.count += next.count;
   total.time = next.time;
-  total.container = next.container;
 }
 
 bool RepetitionCounter::is_new(const TimelineEvent& event) {
@@ -111,7 +110,7 @@ Result<> EventFiles::append(WallTime now, const std::vector<TimelineEvent>& even
 
 Report EventFiles::read(const Query& query, std::vector<TimelineEvent> unwritten) const {
   const auto is_wanted = [&query](const TimelineEvent& event) {
-    return query.covers(event.time) && query.selects(event);
+    return query.since <= event.time && event.first_time < query.until && query.selects(event);
   };
   Report report{.events = std::move(unwritten)};
   std::erase_if(report.events, std::not_fn(is_wanted));
@@ -131,7 +130,7 @@ Report EventFiles::read(const Query& query, std::vector<TimelineEvent> unwritten
   return report;
 }
 
-Result<> EventFiles::remove(const Query& query) const {
+Result<size_t> EventFiles::remove(const Query& query) const {
   return files_.remove_lines([&query](std::string_view line) {
     const auto parts = split_event_line(line);
     return parts && query.selects(parts->workload, parts->container);

@@ -34,7 +34,7 @@ class EventFiles {
   Result<> append(WallTime now, const std::vector<TimelineEvent>& events) const;
   // Includes those of `unwritten` that the query selects.
   Report read(const Query& query, std::vector<TimelineEvent> unwritten) const;
-  Result<> remove(const Query& query) const;
+  Result<size_t> remove(const Query& query) const;
   Result<> expire(WallTime now) const;
 
  private:

@@ -74,16 +74,17 @@ Task<Result<Report>> Journal::read_usage(Query query) {
   co_return co_await blocking(loop_, read, Lane::kLong);
 }
 
-Task<Result<>> Journal::remove(Query query) {
+Task<Result<size_t>> Journal::remove(Query query) {
   const auto lock = co_await files_mutex_.lock(loop_);
   repetitions_.forget(query);
   usage_.forget(query);
   std::erase_if(queue_, [&query](const TimelineEvent& event) {
     return query.selects(event.workload, event.container);
   });
-  const auto remove_lines = [&]() -> Result<> {
-    TRYV(event_files_.remove(query));
-    return usage_files_.remove(query);
+  const auto remove_lines = [&]() -> Result<size_t> {
+    TRY(const size_t event_lines, event_files_.remove(query));
+    TRY(const size_t usage_lines, usage_files_.remove(query));
+    return event_lines + usage_lines;
   };
   co_return co_await blocking(loop_, remove_lines, Lane::kLong);
 }

@@ -25,7 +25,8 @@ class Journal {
 
   Task<Result<Report>> read_events(Query query);
   Task<Result<Report>> read_usage(Query query);
-  Task<Result<>> remove(Query query);
+  // Returns the number of lines in the files.
+  Task<Result<size_t>> remove(Query query);
 
  private:
   void enqueue(std::vector<TimelineEvent> events);

@@ -77,6 +77,7 @@ TEST_CASE_FIXTURE(JournalFixture, "history: an event is written at once, and its
   REQUIRE(events().size() == 1);
   CHECK(events()[0].count == 1000);
   CHECK(events()[0].first_time == start);
+  CHECK(events({.since = start + 10s, .until = start + 20s}).size() == 1);
   CHECK(std::filesystem::file_size(directory + "/2024-10-04.events") < 2500);
 
   journal->stop();
@@ -85,6 +86,14 @@ TEST_CASE_FIXTURE(JournalFixture, "history: an event is written at once, and its
   journal->record(TimelineEvent{.workload = kWeb, .type = EventType::kExited, .exit_code = 1});
   REQUIRE(events().size() == 2);
   CHECK(events()[1].count == 1000);
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "history: each replica has its own events") {
+  for (const char* slot : {"shop_web.1", "shop_web.2", "shop_web.10"})
+    journal->record(TimelineEvent{.workload = kWeb, .type = EventType::kOomKilled, .container = slot});
+  CHECK(events().size() == 3);
+  CHECK(events({.name = "shop_web.1"}).size() == 1);
+  CHECK(events({.name = "shop_web.2.taskid"}).size() == 1);
 }
 
 TEST_CASE_FIXTURE(JournalFixture, "history: a limited query gets only its incarnations and the outages") {

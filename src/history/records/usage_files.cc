@@ -86,13 +86,14 @@ Result<Report> UsageFiles::read(const Query& query, std::string_view unwritten) 
   return report;
 }
 
-Result<> UsageFiles::remove(const Query& query) const {
+Result<size_t> UsageFiles::remove(const Query& query) const {
   const auto is_selected = [&query](std::string_view line) {
     const std::optional<Workload> workload = Workload::parse(key_of_usage_line(line));
     return workload && query.selects(*workload);
   };
-  TRYV(minutes_.remove_lines(is_selected));
-  return hours_.remove_lines(is_selected);
+  TRY(const size_t minute_lines, minutes_.remove_lines(is_selected));
+  TRY(const size_t hour_lines, hours_.remove_lines(is_selected));
+  return minute_lines + hour_lines;
 }
 
 Result<> UsageFiles::convert_to_hours(Day day) const {

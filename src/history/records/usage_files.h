@@ -16,7 +16,7 @@ class UsageFiles {
   }
   // Returns one series for each service or owner, without incarnations. It includes the lines `unwritten`.
   Result<Report> read(const Query& query, std::string_view unwritten) const;
-  Result<> remove(const Query& query) const;
+  Result<size_t> remove(const Query& query) const;
   Result<> expire(WallTime now) const;
 
  private:

@@ -78,9 +78,9 @@ class SwarmHistoryTest(OwnClusterCase):
         until(lambda: count(manager, "started", "node=node1") == 1 and not self.cluster.host(2).containers(), "the task has moved")
         self.reboot_all()
 
-        timeline = panal(manager, "timeline", "shop").check().out
-        for line in (r"shop_web +node2 +oom-killed +its limit is 16 MiB", r"shop_web +node2 +exited +code 137", r"shop +- +deployed +revision 2",
-                     r"shop_web +- +moved +from node2 to node1", r"node node1 +- +rebooted", r"node node2 +- +rebooted"):
+        timeline = panal(manager, "timeline", "shop", "--since", "7d").check().out
+        for line in (r"shop_web.1 +node2 +oom-killed +its limit is 16 MiB", r"shop_web.1 +node2 +exited +code 137", r"shop +- +deployed +revision 2",
+                     r"shop_web.1 +- +moved +from node2 to node1", r"node node1 +- +rebooted", r"node node2 +- +rebooted"):
             self.assertRegex(timeline, r"(?m)^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d +" + line)
         self.assertEqual(count(manager, "deployed"), 2, "the replay of the Raft log is not recorded")
         self.assertRegex(panal(manager, "service", "logs", "--grep", "last w.rds", "shop_web").check().out, r"^shop_web\.1\.\w{12}@node2 \| last words\n$")
@@ -88,14 +88,21 @@ class SwarmHistoryTest(OwnClusterCase):
                          ["started 1", "last words", "started 1", "started 2"])
         self.assertFails(panal(self.cluster.host(2), "timeline"), "only a manager can ask")
 
+        task, = self.cluster.wait_tasks("shop_web", 1)
+        until(lambda: panal(manager, "service", "logs", "--history", "--raw", task["ID"]).out == "started 2\n", "a task's ID selects its log")
+
         self.cluster.power_off(2)
         until(lambda: count(manager, "node-down"), "the node is down")
         self.assertFails(panal(manager, "timeline"), "The history of node2 is incomplete: it is down")
-        self.assertFails(panal(manager, "timeline", "--delete", "shop"), "The history on node2 was not deleted")
+        self.assertFails(panal(manager, "timeline", "--delete", "shop"), "Not deleted on node2: it is down", "Not deleted on node1: the running container shop_web.1.")
         self.cluster.power_on(2)
         self.cluster.wait_nodes(2)
+        panal(manager, "stack", "rm", "shop").check()
+        until(lambda: not self.cluster.containers("shop_web", all=True), "the containers are removed")
+        self.assertFails(panal(manager, "timeline", "--delete", "web"), "there is no history of web")
         panal(manager, "timeline", "--delete", "shop").check()
-        self.assertEqual((count(manager, "oom-killed"), panal(manager, "service", "logs", "--grep", "last", "shop_web").check().out), (0, ""))
+        self.assertEqual(count(manager, "oom-killed"), 0)
+        self.assertFails(panal(manager, "service", "logs", "--grep", "last", "shop_web"), "there is no log of shop_web")
 
     def test_a_limited_user_sees_only_the_present_services_of_that_stack(self):
         manager = self.cluster.host(1)
