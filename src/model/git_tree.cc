@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/fnv.h"
 #include "base/path.h"
 
 namespace panal {
@@ -89,10 +90,8 @@ static GitTree reach_files(const GitTree& tree, const std::string& start, std::s
 
 // FNV-1a. A collision only hides a change from its own author.
 static std::string summarize_files(const GitTree& files) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const auto& [path, version] : files)
-    for (const char c : path + '\0' + version + '\0')
-      hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  uint64_t hash = kFnvOffsetBasis;
+  for (const auto& [path, version] : files) hash = fnv1a(path + '\0' + version + '\0', hash);
   return std::to_string(hash);
 }
 

@@ -2,16 +2,14 @@
 
 #include <fmt/core.h>
 
+#include "base/fnv.h"
+
 namespace panal {
 
 static constexpr std::string_view kNoObjectChecksum = "----------------";
 
-// This is 64-bit FNV-1a, whose result differs whenever a single byte does.
 static std::string object_checksum(std::string_view id, std::string_view text) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const std::string_view part : {id, std::string_view("\n"), text})
-    for (const char c : part) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
-  return fmt::format("{:016x}", hash);
+  return fmt::format("{:016x}", fnv1a(text, fnv1a("\n", fnv1a(id))));
 }
 
 StoredObject make_stored_object(std::string id, std::string text) {

@@ -75,17 +75,13 @@ Result<> Checkout::check_swarm_part(const compose::Project& whole, const compose
                 "the project needs these variables, which --env NAME=VALUE sets: " +
                     join(std::vector(whole.unset_variables.begin(), whole.unset_variables.end()), ", "));
   for (const YamlEntry& service : part.section("services").entries)
-    for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items) {
-      const std::string source = mount.text_of("source");
-      const YamlNode* device = compose::find_path(part.section("volumes"), {source, "driver_opts", "device"});
-      const std::string path = mount.text_of("type") == "bind" ? source : device ? device->text : "";
-      if (path.starts_with('/') && is_within(clean_absolute_path(path), root))
+    for (const std::string& path : compose::list_bind_sources(part, service.value))
+      if (is_within(path, root))
         return fail(
             Code::kInvalid,
             fmt::format("service {} mounts ./{} of the repository, which no node has: without a home, "
                         "only small files can be mounted, and only read-only",
                         service.key, clean_path(path.substr(root.size()))));
-    }
   return {};
 }
 

@@ -60,7 +60,7 @@ class ProjectDeployer {
     TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
     if (project_.is_dry_run) return preview();
     if (info_.service_count == 0 && preparation_.present) TRYV(confirm_takeover());
-    if (session_ && project_.is_changed_file) TRYV(confirm_kept_files());
+    if (session_ && project_.followed) TRYV(confirm_kept_files());
     if (options_.atomic == compose::Atomic::kUnattended) TRYV(check_swarm_images());
     if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
         !info_.has_swarm_services()) {
@@ -72,7 +72,7 @@ class ProjectDeployer {
 
  private:
   Result<> confirm_takeover() const {
-    if (!project_.asks_before_takeover) return {};
+    if (!project_.followed || !project_.followed->asks_before_takeover) return {};
     return confirm_statement(
         project_, name_ + " runs already, and not from this directory. The repository takes it over.");
   }
@@ -83,8 +83,9 @@ class ProjectDeployer {
       return fail(Code::kUnsupported,
                   node_name_ + " needs Panal 0.21.0 or later to be the home of a followed project");
     std::vector<std::string> paths;
-    std::ranges::copy_if(*preparation_.kept_files, std::back_inserter(paths), project_.is_changed_file);
-    for (const std::string& path : project_.removed_files)
+    std::ranges::copy_if(*preparation_.kept_files, std::back_inserter(paths),
+                         project_.followed->is_changed_file);
+    for (const std::string& path : project_.followed->removed_files)
       if (project_.checkout->has_loaded(path)) paths.push_back(path);
     if (paths.empty()) return {};
     return confirm_statement(project_,
@@ -147,8 +148,8 @@ class ProjectDeployer {
           Code::kNotFound,
           fmt::format("the home of {}, node {}, is no longer in the swarm: choose another with --node", name_,
                       info_.home->hostname));
-    } else if (!project_.default_node.empty()) {
-      const auto node = ctx_.client.nodes().inspect(project_.default_node);
+    } else if (project_.followed && !project_.followed->default_node.empty()) {
+      const auto node = ctx_.client.nodes().inspect(project_.followed->default_node);
       if (!node && node.error().code == Code::kNotFound)
         return fail(
             Code::kNotFound,
@@ -173,8 +174,8 @@ class ProjectDeployer {
         .is_dry_run = project_.is_dry_run,
         .pulls = project_.pulls,
         .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
-        .is_followed = options_.atomic == compose::Atomic::kUnattended,
-        .may_write = options_.atomic == compose::Atomic::kUnattended && !project_.asks_before_takeover,
+        .is_followed = project_.followed.has_value(),
+        .may_write = project_.followed && !project_.followed->asks_before_takeover,
         .accepts_all = project_.accepts_all};
     if (!load.files.empty() || load.environment.contains("COMPOSE_FILE"))
       for (const std::string& file : location_.files)
@@ -327,7 +328,7 @@ class ProjectDeployer {
     TRY(const bool has_turn, turn.renew());
     if (!has_turn)
       return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
-    if (project_.before_sending) TRYV(project_.before_sending(turn.ticket()));
+    if (project_.followed) TRYV(project_.followed->before_sending(turn.ticket()));
     TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
     return outcome ? Result<int>(outcome->exit_code)
                    : fail(Code::kConflict, "another deployment has come first");

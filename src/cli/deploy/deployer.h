@@ -6,6 +6,15 @@
 
 namespace panal::deploy {
 
+// What the leader adds for a project of a followed repository.
+struct FollowOptions {
+  std::string default_node;   // the ID of the home, if the project has none yet
+  bool asks_before_takeover;  // of a stack or of containers with the project's name
+  std::function<bool(const std::string& path)> is_changed_file;  // since the last success
+  std::vector<std::string> removed_files;                        // the earlier inputs that the commit lacks
+  std::function<Result<>(const std::string& deployment_id)> before_sending;
+};
+
 struct ProjectOptions {
   compose::LoadOptions load = {};
   std::string node = {};  // --node
@@ -14,13 +23,7 @@ struct ProjectOptions {
   std::vector<std::string> removed_variables = {};
   Ask ask = ask_to_continue;
   Checkout* checkout = nullptr;  // set if the project's directory is in one
-
-  // These are for a followed repository.
-  std::string default_node = {};      // the ID of the home, if the project has none yet
-  bool asks_before_takeover = false;  // of a stack or of containers with the project's name
-  std::function<bool(const std::string& path)> is_changed_file = nullptr;  // since the last success
-  std::vector<std::string> removed_files = {};  // the earlier inputs that the commit lacks
-  std::function<Result<>(const std::string& deployment_id)> before_sending = nullptr;
+  std::optional<FollowOptions> followed = {};
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

@@ -27,12 +27,6 @@ static Result<std::string> run_git(const std::string& root, std::vector<std::str
   return run->output;
 }
 
-static std::string describe_copy(const std::string& directory) {
-  std::array<char, 256> host{};
-  (void)::gethostname(host.data(), host.size() - 1);  // The name only labels the copy.
-  return host.data() + (":" + directory);
-}
-
 // Clones of a repository may be in directories with any name.
 static std::string name_repository(const std::string& root) {
   std::string url(trim(run_git(root, {"config", "remote.origin.url"}, /*is_quiet=*/true).value_or(root)));
@@ -150,7 +144,7 @@ Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location) {
   LocalCopy copy;
   const std::string repository = home::find_repository_root(location.dir);
   copy.root_ = repository.empty() ? location.dir : repository;
-  copy.upload_.origin.copy = describe_copy(location.dir);
+  copy.upload_.origin.copy = home::read_host_name() + ":" + location.dir;
   TRYV(repository.empty() ? copy.list_all_files(location) : copy.list_tracked_files(location));
   TRYV(copy.add_compose_files(location));
   return copy;

@@ -56,6 +56,12 @@ class UnattendedDeployer {
     return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
   }
 
+  bool is_changed_file(const std::string& path) const {
+    return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
+      return is_within("/" + path, clean_absolute_path(unchanged));
+    });
+  }
+
   // The directory gives a project its name, so a new one may be an earlier one that was moved.
   Result<> confirm_name(const std::string& name) {
     const std::vector<std::string> earlier =
@@ -94,15 +100,11 @@ class UnattendedDeployer {
 
     project_.accepts_all = request_.answers.accepts_all;
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
-    project_.default_node = request_.options.node_id;
-    project_.asks_before_takeover = location.name != request_.owned_name;
-    project_.before_sending = announce;
-    project_.removed_files = request_.removed_files;
-    project_.is_changed_file = [this](const std::string& path) {
-      return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
-        return is_within("/" + path, clean_absolute_path(unchanged));
-      });
-    };
+    project_.followed = {.default_node = request_.options.node_id,
+                         .asks_before_takeover = location.name != request_.owned_name,
+                         .is_changed_file = std::bind_front(&UnattendedDeployer::is_changed_file, this),
+                         .removed_files = request_.removed_files,
+                         .before_sending = announce};
     TRYV(confirm_name(location.name));
     const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
                                          .atomic = compose::Atomic::kUnattended,

@@ -44,13 +44,10 @@ Result<std::string> run_tool(std::vector<std::string> argv, std::vector<std::str
   const std::string program = argv[0];
   const auto run = client::capture_output(
       {.argv = std::move(argv), .stderr_fd = errors.get(), .extra_environment = std::move(environment)});
-  if (!run && run.error().code == Code::kNotFound) {
-    std::array<char, 256> host{};
-    (void)::gethostname(host.data(), host.size() - 1);  // The name only helps the reader.
+  if (!run && run.error().code == Code::kNotFound)
     return fail(Code::kNotFound,
                 fmt::format("deploying from Git needs the program {} on {}: install the package {}", program,
-                            host.data(), program == "git" ? "git" : "openssh-client"));
-  }
+                            home::read_host_name(), program == "git" ? "git" : "openssh-client"));
   TRYV(run);
   if (run->exit.code == 0) return run->output;
   ::lseek(errors.get(), 0, SEEK_SET);

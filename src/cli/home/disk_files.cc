@@ -20,6 +20,11 @@ using compose::parent_dir;
 
 static std::string name_in_parent(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
+std::string read_host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
 std::string identify_directory(const std::string& path) {
   struct stat status = {};
   const Result<std::string> boot = read_file("/proc/sys/kernel/random/boot_id");

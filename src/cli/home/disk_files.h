@@ -7,6 +7,8 @@ namespace panal::home {
 
 constexpr size_t kMaxFileBytes = 64 << 20;
 
+// Returns an empty string if it is unknown.
+std::string read_host_name();
 // Returns a text that is equal for two processes only if both see the same directory.
 std::string identify_directory(const std::string& path);
 // Returns the nearest directory that has `.git`, or an empty string.

@@ -31,11 +31,6 @@ std::string find_owner_home(const std::string& directory) {
   return owner ? owner->pw_dir : "/root";
 }
 
-std::string read_host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
-
 Result<> check_can_start(const YamlEntry& service, const compose::ServicePlace& place) {
   for (const YamlNode& mount : compose::field_or_empty(service.value, "volumes").items)
     if (std::error_code error; mount.text_of("type") == "bind" &&

@@ -37,7 +37,7 @@ static void add_referenced_files(const Project& project, const YamlNode& owner, 
       paths.push_back(clean_absolute_path(file->text));
 }
 
-std::vector<std::string> list_mounted_paths(const Project& project, const YamlNode& service) {
+std::vector<std::string> list_bind_sources(const Project& project, const YamlNode& service) {
   std::vector<std::string> paths;
   for (const YamlNode& mount : field_or_empty(service, "volumes").items) {
     const std::string source = mount.text_of("source");
@@ -45,6 +45,11 @@ std::vector<std::string> list_mounted_paths(const Project& project, const YamlNo
     const std::string path = mount.text_of("type") == "bind" ? source : device ? device->text : "";
     if (path.starts_with('/')) paths.push_back(clean_absolute_path(path));
   }
+  return paths;
+}
+
+std::vector<std::string> list_mounted_paths(const Project& project, const YamlNode& service) {
+  std::vector<std::string> paths = list_bind_sources(project, service);
   for (const std::string_view section : {"secrets", "configs"})
     add_referenced_files(project, service, section, paths);
   return paths;

@@ -43,7 +43,9 @@ struct ReleaseOrigin {
 // Returns the content with the paths that it has once the directory `from` has become `to`.
 Result<ReleaseContent> relocate(const ReleaseContent& content, std::string from, std::string to);
 
-// Returns the sources of the service's bind mounts, and the files of its secrets and configs.
+// Returns the sources of the service's bind mounts, also of those that a volume's options make.
+std::vector<std::string> list_bind_sources(const Project& project, const YamlNode& service);
+// Returns those, and the files of its secrets and configs.
 std::vector<std::string> list_mounted_paths(const Project& project, const YamlNode& service);
 // Returns the local directories and files that its build reads.
 std::vector<std::string> list_build_paths(const Project& project, const YamlNode& service);
