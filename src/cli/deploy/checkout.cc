@@ -1,12 +1,15 @@
 #include "cli/deploy/checkout.h"
 
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <filesystem>
 
+#include "base/fd.h"
 #include "base/path.h"
 #include "cli/compose/operations/local_files.h"
-#include "cli/home/disk_files.h"
+#include "dockerfile/ignore.h"
 
 namespace panal::deploy {
 
@@ -25,22 +28,73 @@ static Result<> check_is_plain_file(const std::string& name, std::string_view co
   return {};
 }
 
+namespace {
+
+namespace fs = std::filesystem;
+
+// Checks each file of a checkout that a container or a build gets from a path.
+class PlainFileCheck {
+ public:
+  PlainFileCheck(std::string root, PathPatterns ignored)
+      : root_(std::move(root)), ignored_(std::move(ignored)) {}
+
+  // `relative` is the path below the one with which the check has begun.
+  Result<> check(const std::string& path, const std::string& relative = "") {
+    std::error_code error;
+    const std::string target = fs::canonical(path, error);
+    const bool is_ignored = !relative.empty() && ignored_.matches(relative);
+    if (error || !is_within(target, root_) || (is_ignored && !ignored_.may_include_descendant(relative)))
+      return {};
+    if (!fs::is_directory(target, error)) return is_ignored ? Result<>{} : check_content(target);
+    if (!entered_.insert(target).second) return {};
+    for (const std::string& name : list_dir_or_empty(target))
+      if (name != ".git") TRYV(check(target + "/" + name, clean_path(relative + "/" + name)));
+    return {};
+  }
+
+ private:
+  // SOPS marks each value, so a mark that spans two chunks is not the only one.
+  Result<> check_content(const std::string& path) {
+    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    for (;;) {
+      const ssize_t size = file ? ::read(file.get(), chunk_.data(), chunk_.size()) : -1;
+      if (size <= 0) return size == 0 ? Result<>{} : fail(sys_error(errno, "read", path));
+      TRYV(check_is_plain_file(clean_path(path.substr(root_.size())),
+                               std::string_view(chunk_).substr(0, static_cast<size_t>(size))));
+    }
+  }
+
+  const std::string root_;
+  const PathPatterns ignored_;
+  std::set<std::string> entered_;  // Links may form a cycle.
+  std::string chunk_ = std::string(1 << 20, '\0');
+};
+
+// `dockerfile` is empty for an additional context. The build reports patterns that are invalid.
+PathPatterns read_ignore_patterns(const std::string& context, const std::string& dockerfile) {
+  const bool has_own = !dockerfile.empty() && exists(dockerfile + ".dockerignore");
+  const auto text = compose::read_project_file((has_own ? dockerfile : context + "/") + ".dockerignore");
+  return PathPatterns::parse(text.value_or("")).value_or(PathPatterns());
+}
+
+}  // namespace
+
 Result<> Checkout::examine(const compose::LoadOptions& options, const compose::ReadFile& read,
                            const std::function<std::string(const std::string&)>& locate) {
   inputs_.clear();
   loaded_.clear();
   has_all_inputs_ = false;
-  const auto add = [&](const std::string& path) {
+  const auto add = [&](const std::string& path) -> std::optional<std::string> {
     const std::string located = locate(clean_absolute_path(path));
-    if (located.empty() || !is_within(located, root)) return std::string();
+    if (located.empty() || !is_within(located, root)) return std::nullopt;
     return *inputs_.insert(clean_path(located.substr(root.size()))).first;
   };
   Result<> checked;
   const auto project = compose::load_project(options, [&](const std::string& path) {
     Result<std::string> content = read(path);
-    const std::string name = add(path);
-    if (content) loaded_.insert(name);
-    if (content && checked && !name.empty()) checked = check_is_plain_file(name, *content);
+    const std::optional<std::string> name = add(path);
+    if (content && name) loaded_.insert(*name);
+    if (content && name && checked) checked = check_is_plain_file(*name, *content);
     return content;
   });
   TRYV(checked);
@@ -48,10 +102,19 @@ Result<> Checkout::examine(const compose::LoadOptions& options, const compose::R
   has_all_inputs_ = true;
 
   for (const YamlEntry& service : project->section("services").entries) {
-    for (const std::string& path : compose::list_build_paths(*project, service.value)) add(path);
     for (const std::string& path : compose::list_mounted_paths(*project, service.value))
-      if (const std::string name = add(path); checked && !name.empty())
-        checked = check_is_plain_file(name, home::read_disk_file(root + "/" + name).content);
+      if (const auto name = add(path); name && checked)
+        checked = PlainFileCheck(root, {}).check(root + "/" + *name);
+    const YamlNode& build = compose::field_or_empty(service.value, "build");
+    for (const std::string& path : compose::list_build_paths(*project, service.value)) {
+      const auto name = add(path);
+      if (!name || !checked) continue;
+      const bool is_context = path == clean_absolute_path(build.text_of("context"));
+      const std::string dockerfile =
+          is_context ? locate(clean_absolute_path(fs::path(path) / build.text_of("dockerfile"))) : "";
+      const std::string source = root + "/" + *name;
+      checked = PlainFileCheck(root, read_ignore_patterns(source, dockerfile)).check(source);
+    }
   }
   return checked;
 }

@@ -137,6 +137,17 @@ class CommitTest(GitCase):
         shown = self.manager.api("GET", "/panal/git").expect().body.decode() + self.manager.engine_log(1000)
         self.assertFalse([secret for secret in ("confidential", TOKEN[:6]) if secret in shown])
 
+    def test_no_container_and_no_build_gets_a_file_that_is_not_plain(self) -> None:
+        encrypted, built = "key: ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]\n", compose_file(web={**service(), "image": "built", "build": "."})
+        self.repository.push({"apps/mounts/compose.yaml": SITE, "apps/mounts/conf/deep/key": "\0GITCRYPT\0data",
+                              "apps/builds/compose.yaml": built, "apps/builds/Dockerfile": "FROM alpine\n", "apps/builds/keys/all.yaml": encrypted})
+        self.assertEqual(self.follow("--yes").code, 1)
+        self.assertIn("apps/mounts/conf/deep/key is encrypted by git-crypt", self.projects()["mounts"]["Message"])
+        self.assertIn("apps/builds/keys/all.yaml is encrypted by SOPS", self.projects()["builds"]["Message"])
+        self.assertEqual((self.states(), self.manager.containers()), ({"mounts": "failed", "builds": "failed"}, []))
+        self.repository.push({"apps/mounts/conf/deep/key": "plain", "apps/mounts/unused.yaml": encrypted, "apps/builds/.dockerignore": "keys\n"})
+        self.sync().check()
+
     def test_the_example_deploys_once_without_following(self) -> None:
         shutil.copytree(lab.REPO + "/examples/git-repository", self.repository.path, dirs_exist_ok=True)
         self.repository.push({})
