@@ -73,7 +73,8 @@ class Preparer {
     if (request_.is_followed && is_own_directory()) TRYV(make_dirs(survey_.directory, 0755));
     TRYV(check_candidate(ctx_, candidate));
     TRYV(check_home_services());
-    for (std::string& question : find_questions(ctx_, candidate)) ask(std::move(question));
+    TRY(std::vector<std::string> questions, find_questions(ctx_, candidate));
+    for (std::string& question : questions) ask(std::move(question));
     if (request_.is_followed && sent_) ask_about_edited_files();
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
 

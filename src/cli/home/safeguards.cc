@@ -77,12 +77,12 @@ class QuestionFinder {
   QuestionFinder(const compose::Context& ctx, const Candidate& candidate)
       : ctx_(ctx), candidate_(candidate), survey_(candidate.survey), project_(candidate.project) {}
 
-  std::vector<std::string> find() && {
+  Result<std::vector<std::string>> find() && {
     ask_about_writes();
     ask_about_outdated_copy();
     ask_about_omitted_files();
     ask_about_lost_variables();
-    if (candidate_.request.is_followed && !candidate_.request.may_write) ask_about_running_containers();
+    if (candidate_.request.is_followed && !candidate_.request.may_write) TRYV(ask_about_running_containers());
     for (const HomeService& service : candidate_.request.current.services)
       if (project_.disabled_services.find(service.name))
         questions_.push_back("The service " + service.name +
@@ -150,17 +150,17 @@ class QuestionFinder {
   }
 
   // A repository does not know the flags and the untracked files with which Compose was run.
-  void ask_about_running_containers() {
+  Result<> ask_about_running_containers() {
     for (const auto& [service, containers] : survey_.containers)
       if (project_.disabled_services.find(service) && !candidate_.request.current.find(service) &&
           std::ranges::any_of(containers, &compose::ProjectContainer::is_active))
         questions_.push_back("The service " + service + " runs, but no commit reaches it without --profile.");
-    if (survey_.previous || !survey_.containers.empty()) return;
+    if (survey_.previous || !survey_.containers.empty()) return {};
 
     const std::string name = std::filesystem::path(candidate_.request.directory).filename();
     std::map<std::string, std::string> others;
-    for (const auto& container :
-         ctx_.client.containers().list({.all = true}).value_or(std::vector<client::ContainerSummary>()))
+    TRY(const auto containers, ctx_.client.containers().list({.all = true}));
+    for (const client::ContainerSummary& container : containers)
       if (const std::string directory = compose::label_value(container.labels, compose::label::kWorkingDir);
           directory.ends_with("/" + name) &&
           project_.defines_service(compose::label_value(container.labels, compose::label::kService)))
@@ -170,6 +170,7 @@ class QuestionFinder {
           fmt::format("The project {0} runs from {1}, and {2} starts beside it. If both are the same, "
                       "add \"name: {0}\" to the Compose file instead.",
                       other, directory, project_.name));
+    return {};
   }
 
   // A default would silently take the place of such a variable.
@@ -222,7 +223,7 @@ Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const s
   return {};
 }
 
-std::vector<std::string> find_questions(const compose::Context& ctx, const Candidate& candidate) {
+Result<std::vector<std::string>> find_questions(const compose::Context& ctx, const Candidate& candidate) {
   return QuestionFinder(ctx, candidate).find();
 }
 
