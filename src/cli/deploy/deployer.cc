@@ -174,6 +174,7 @@ class ProjectDeployer {
         .is_dry_run = project_.is_dry_run,
         .pulls = project_.pulls,
         .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_,
+        .is_checkout = project_.checkout != nullptr,
         .is_followed = project_.followed.has_value(),
         .may_write = project_.followed && !project_.followed->asks_before_takeover,
         .accepts_all = project_.accepts_all};

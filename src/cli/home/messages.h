@@ -36,8 +36,9 @@ struct PrepareRequest {
   bool is_move = false;               // The current release is at another home.
   std::string commit = {};            // of the sender's checkout, if it has one
   bool lacks_current_commit = false;  // That is no descendant of the current release's.
-  bool is_followed = false;           // Later deployments write files unattended.
-  bool may_write = false;             // A person has agreed to that, even if the node has lost its record.
+  bool is_checkout = false;  // The files come from a URL, so no person has seen them beside the node's.
+  bool is_followed = false;  // Later deployments write files unattended.
+  bool may_write = false;    // A person has agreed to that, even if the node has lost its record.
   bool accepts_all = false;
   std::vector<std::string> accepted = {};  // questions
 
@@ -49,6 +50,9 @@ struct PrepareRequest {
 
   std::optional<Upload> upload = {};
   std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
+
+  // A leader of 0.21.0 sets only the second.
+  bool comes_from_url() const { return is_checkout || is_followed; }
 };
 
 enum class ContainerAction { kCreate, kRecreate, kScale, kStart, kRestart, kConnect, kRemove, kOther };
@@ -114,6 +118,7 @@ void fields(A& a, PrepareRequest& request) {
   a("Move", request.is_move);
   a("Commit", request.commit);
   a("LacksCurrentCommit", request.lacks_current_commit);
+  a("Checkout", request.is_checkout);
   a("Followed", request.is_followed);
   a("MayWrite", request.may_write);
   a("AcceptAll", request.accepts_all);

@@ -75,7 +75,7 @@ class Preparer {
     TRYV(check_home_services());
     TRY(std::vector<std::string> questions, find_questions(ctx_, candidate));
     for (std::string& question : questions) ask(std::move(question));
-    if (request_.is_followed && sent_) ask_about_edited_files();
+    if (request_.comes_from_url() && sent_) ask_about_edited_files();
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
 
     ImageIds images = find_kept_images(ctx_, candidate, out_.warnings);

@@ -82,7 +82,8 @@ class QuestionFinder {
     ask_about_outdated_copy();
     ask_about_omitted_files();
     ask_about_lost_variables();
-    if (candidate_.request.is_followed && !candidate_.request.may_write) TRYV(ask_about_running_containers());
+    if (candidate_.request.comes_from_url() && !candidate_.request.may_write)
+      TRYV(ask_about_running_containers());
     for (const HomeService& service : candidate_.request.current.services)
       if (project_.disabled_services.find(service.name))
         questions_.push_back("The service " + service.name +

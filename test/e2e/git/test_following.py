@@ -159,6 +159,23 @@ class CommitTest(GitCase):
         self.wait(lambda: "Deployed from Git" in self.panal("logs", "monitor-check-1").out, "the other project reaches the site")
         self.assertEqual(self.projects(), {})
 
+    def test_a_single_deployment_asks_about_a_duplicate_and_an_edited_file(self) -> None:
+        def deploy_once(*flags: str) -> lab.Result:
+            return self.manager.run_in("env", "-i", "PATH=/usr/bin", PANAL, "-H", "unix://" + self.manager.socket,
+                                       "deploy", self.url + "#main:apps/*", "--token-file", self.token_file, *flags)
+
+        self.repository.push({"apps/site/compose.yaml": SITE, "apps/site/conf/text": "one"})
+        self.form_swarm()
+        self.clone()
+        Copy(self.manager, "/home/user/home/apps/site").panal("compose", "-p", "old", "up", "-d").check()
+        self.assertFails(deploy_once(), "The project old runs from /home/user/home/apps/site")
+        deploy_once("--yes").check()
+        home = Copy(self.manager, self.manager.data_root + "/projects/home/apps/site")
+        home.write("conf/text", "edited")
+        self.repository.push({"apps/site/conf/text": "two"})
+        self.assertFails(deploy_once(), "conf/text differs on the node")
+        self.assertEqual(home.read("conf/text"), "edited")
+
 
 class SharedStateTest(GitCase):
     def test_projects_that_share_a_directory_get_their_own_files_and_a_true_undo(self) -> None:
