@@ -75,13 +75,14 @@ class CommitTest(GitCase):
             "apps/app/compose.yaml": compose_file({"networks": {"proxy": {"external": True}}}, web=service(networks=["proxy"])),
             "apps/proxy/compose.yaml": compose_file({"networks": {"default": {"name": "proxy"}}}, web=service()),
             "apps/late/compose.yaml": compose_file(web={**service(), "image": "127.0.0.1:9/late:1"}),
+            "apps/built/compose.yaml": compose_file(web={**service(), "image": "built", "build": "."}), "apps/built/Dockerfile": "FROM 127.0.0.1:9/late:1\n",
             "apps/spread/compose.yaml": compose_file(web={**service(deploy={"replicas": 1}), "image": "127.0.0.1:9/late:1"})})
         self.assertEqual(self.follow("--yes").code, 1)
-        self.assertEqual(self.states(), {"app": "current", "proxy": "current", "late": "waiting", "spread": "waiting"})
+        self.assertEqual(self.states(), {"app": "current", "proxy": "current", "late": "waiting", "built": "waiting", "spread": "waiting"})
         self.assertIn("connection refused", self.projects()["late"]["Message"].lower())
         self.panal("tag", "alpine", "127.0.0.1:9/late:1").check()
         self.sync().check()
-        self.assertEqual([len(self.deployments(name)) for name in ("late", "spread")], [1, 1])
+        self.assertEqual([len(self.deployments(name)) for name in ("late", "built", "spread")], [1, 1, 1])
         self.assertEqual(self.deployment_problems(), [])
 
     def test_a_change_by_hand_and_a_pause_last(self) -> None:

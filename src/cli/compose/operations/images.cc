@@ -6,14 +6,17 @@
 
 #include "cli/compose/operations/containers.h"
 #include "cli/compose/operations/delegate.h"
+#include "cli/compose/operations/local_files.h"
 #include "cli/format/values.h"
 #include "cli/image/transfer.h"
+#include "client/credentials.h"
 #include "client/image_reference.h"
 #include "client/images.h"
 #include "compose/absent_resource.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/requests.h"
+#include "dockerfile/plan.h"
 
 namespace panal::compose {
 
@@ -124,6 +127,21 @@ Result<> pull_image_for(const Context& ctx, const Project& project, const std::s
   return {};
 }
 
+// A build reports only that it has failed. This does not check a name that has a variable.
+bool lacks_base_image(const Context& ctx, const YamlNode& build, const std::string& text) {
+  const Result<Dockerfile> file = parse_dockerfile(text);
+  for (size_t index = 0; file && index < file->stages.size(); ++index) {
+    const std::string& base = file->stages[index].base;
+    if (base == "scratch" || base.contains('$') || find_base_stage(*file, base, index) ||
+        field_or_empty(build, "additional_contexts").find(base))
+      continue;
+    if (!ctx.client.images().inspect_raw(base) &&
+        !ctx.client.images().inspect_in_registry(base, client::auth_header_for_image(ctx.config, base)))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 // Adds a --build-context for each entry of `additional_contexts`. "service:NAME" stands for that service's
@@ -213,7 +231,12 @@ Result<> ImageBuilder::build(const std::string& service) {
   if (code == 128 + SIGINT || code == 128 + SIGTERM)
     return fail(Code::kCancelled, kBuildInterrupted,
                 "the build of service \"" + service + "\" was interrupted");
-  if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
+  if (code) {
+    const std::string message = "failed to build the image of service \"" + service + "\"";
+    return lacks_base_image(ctx_, build, text ? text->text : read_project_file(file).value_or(""))
+               ? fail(Code::kInternal, kAbsentResource, message)
+               : fail(Code::kInternal, message);
+  }
   if (is_reported) ctx_.report("Image", image, "Built");
   return {};
 }
