@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "image/reference.h"
 #include "model/cluster_json.h"
+#include "model/project_jobs.h"
 #include "model/workload_verdict.h"
 #include "swarm/control/services.h"
 #include "swarm/http_ingress/panal_labels.h"
@@ -28,7 +29,7 @@ static constexpr std::string_view kServiceLabels[] = {
     "com.docker.stack.image", "panal.rebalance",       "panal.autoscale",        "panal.schedule",
     "panal.follow-tag",       "panal.volume-affinity", "panal.snapshot.pre",     "panal.snapshot.post",
     "panal.backup",           kBackedUpBindsLabel,     "panal.backup.max-pause", kCheckPortsLabel,
-    kBackupExcludeLabel,      kBackupSpoolLabel};
+    kBackupExcludeLabel,      kBackupSpoolLabel,       kStoppedReplicasLabel};
 static constexpr std::string_view kContainerLabels[] = {"panal.backup",           kBackedUpBindsLabel,
                                                         "panal.backup.max-pause", kCheckPortsLabel,
                                                         kBackupExcludeLabel,      kBackupSpoolLabel};

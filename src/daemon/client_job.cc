@@ -2,8 +2,11 @@
 
 #include <signal.h>
 
+#include "base/text.h"
+#include "model/client_jobs.h"
 #include "sys/loop/async_fd.h"
 #include "sys/process/spawn.h"
+#include "sys/process/unpack_process.h"
 
 namespace panal {
 
@@ -49,6 +52,35 @@ Task<Result<std::string>> run_client_job(AsioLoop& loop, std::vector<std::string
   CO_TRYV(status);
   if (*status != 0)
     co_return fail(Code::kInternal, "the client on the node has exited with code " + std::to_string(*status));
+  co_return response;
+}
+
+Task<Result<std::string>> run_timed_job(AsioLoop& loop, TimedJob job, CancelToken& cancel) {
+  CancelToken ended;
+  bool is_overdue = false;
+  cancel.on_cancel(&ended, [&ended] { ended.cancel(); });
+  const TimerId timer = loop.call_after(job.timeout, [&] {
+    is_overdue = true;
+    ended.cancel();
+  });
+  Result<std::string> response = co_await run_client_job(
+      loop, std::move(job.argv), single_chunk_source(std::move(job.request)), std::move(job.output), ended);
+  cancel.remove_callback(&ended);
+  if (is_overdue) co_return fail(Code::kTimeout, "no result within " + lower(human_duration(job.timeout)));
+  loop.cancel(timer);
+  co_return response;
+}
+
+Task<Result<std::string>> run_confined_job(AsioLoop& loop, TimedJob job, std::string private_dir,
+                                           std::function<Task<void>(HttpExchange&)> handler,
+                                           CancelToken& cancel) {
+  CO_TRYV(make_dirs(private_dir));
+  CO_TRY(Fd socket, listen_unix(private_dir + "/" + kJobSocketName, 0666, /*group=*/""));
+  HttpServer server(loop, std::move(handler));
+  server.listen(std::move(socket), HttpServer::Origin::kLocal);
+  Result<std::string> response = co_await run_timed_job(loop, std::move(job), cancel);
+  server.stop();
+  co_await server.join();
   co_return response;
 }
 

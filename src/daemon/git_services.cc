@@ -80,24 +80,6 @@ Task<Result<>> GitServices::edit(Edit change) {
 
 // ---- Jobs
 
-Task<Result<std::string>> GitServices::run_job(std::string mode, std::string request, Duration timeout,
-                                               Sink output, CancelToken& cancel) {
-  CancelToken ended;
-  bool is_overdue = false;
-  cancel.on_cancel(&ended, [&ended] { ended.cancel(); });
-  const TimerId timer = loop_.call_after(timeout, [&] {
-    is_overdue = true;
-    ended.cancel();
-  });
-  Result<std::string> response =
-      co_await run_client_job(loop_, {client_path_, "__git", std::move(mode)},
-                              single_chunk_source(std::move(request)), std::move(output), ended);
-  cancel.remove_callback(&ended);
-  if (is_overdue) co_return fail(Code::kTimeout, "no result within " + lower(human_duration(timeout)));
-  loop_.cancel(timer);
-  co_return response;
-}
-
 Task<GitFetchResponse> GitServices::run_fetch(GitFetchRequest request, Duration timeout,
                                               CancelToken& cancel) {
   request.private_dir = private_dir_ + "/" + api_.deps().entropy.swarm_id().substr(0, 8);
@@ -105,7 +87,8 @@ Task<GitFetchResponse> GitServices::run_fetch(GitFetchRequest request, Duration 
   const bool has_files = request.repository.uses_ssh();
   if (const Result<> made = has_files ? make_dirs(request.private_dir) : Result<>{}; !made)
     co_return GitFetchResponse{made.error().message};
-  const auto text = co_await run_job("fetch", encode_json(request), timeout, nullptr, cancel);
+  const auto text = co_await run_timed_job(
+      loop_, {{client_path_, "__git", "fetch"}, encode_json(request), timeout}, cancel);
   if (has_files) co_await remove_later(request.private_dir);
   Result<GitFetchResponse> response = text ? decode_json<GitFetchResponse>(*text) : fail(text.error());
   co_return response ? std::move(*response) : GitFetchResponse{"git: " + response.error().message};
@@ -152,24 +135,19 @@ static void add_printed_cause(const std::string& output, GitDeployResponse& resp
 
 Task<Result<GitDeployResponse>> GitServices::run_deployment(GitDeployRequest request, Announce announce,
                                                             CancelToken& cancel) {
-  CO_TRYV(make_dirs(request.private_dir));
-  CO_TRY(Fd socket, listen_unix(request.private_dir + "/" + kGitSocketName, 0666, /*group=*/""));
   const std::string& user = request.options.user;
-  HttpServer server(loop_, [&](HttpExchange& http) {
+  const auto serve = [&](HttpExchange& http) {
     if (http.request().path == kGitAnnouncementPath) return serve_announcement(http, announce);
     return user.empty() ? api_.handle(http) : api_.handle_user(http, {user});
-  });
-  server.listen(std::move(socket), HttpServer::Origin::kLocal);
+  };
   std::string output;
   const Sink keep_end = [&output](std::string_view data) -> Task<Result<>> {
     output.append(data);
     output.erase(0, output.size() - std::min(output.size(), kKeptGitOutputBytes));
     co_return Result<>{};
   };
-  const auto text =
-      co_await run_job("deploy", encode_json(request), kGitPreparationTimeout, keep_end, cancel);
-  server.stop();
-  co_await server.join();
+  TimedJob job{{client_path_, "__git", "deploy"}, encode_json(request), kGitPreparationTimeout, keep_end};
+  const auto text = co_await run_confined_job(loop_, std::move(job), request.private_dir, serve, cancel);
   CO_TRYV(text);
   CO_TRY(GitDeployResponse response, decode_json<GitDeployResponse>(*text));
   add_printed_cause(output, response);

@@ -31,8 +31,6 @@ class GitServices final : public git::Host {
 
  private:
   Task<void> remove_later(std::string path);
-  Task<Result<std::string>> run_job(std::string mode, std::string request, Duration timeout, Sink output,
-                                    CancelToken& cancel);
   Task<GitFetchResponse> run_fetch(GitFetchRequest request, Duration timeout, CancelToken& cancel);
   Task<Result<GitDeployResponse>> run_deployment(GitDeployRequest request, Announce announce,
                                                  CancelToken& cancel);

@@ -23,10 +23,13 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
       server_({loop, deps_.swarm.transport(), [this] { return deps_.swarm.node_id(); },
                [this](const Peer& peer) { return check_permitted(peer.node_id == deps_.swarm.node_id()); },
                std::bind_front(&ProjectServices::carry_out, this),
-               std::bind_front(&ProjectServices::observe, this)}) {
-  const auto prepare = [this](ApiDeps&, Call& call) { return handle_prepare(call); };
-  api.route("POST", "/panal/projects/prepare", Access::kAdmin, prepare);
-  api.route("POST", "/panal/nodes/{}/projects/prepare", Access::kAdmin, prepare, RouteScope::kSwarmNodes);
+               std::bind_front(&ProjectServices::observe, this)}),
+      jobs_(loop, api, client_path_, options.exec_root + "/jobs") {
+  for (const std::string mode : {"prepare", "operate"}) {
+    const auto handler = [this, mode](ApiDeps&, Call& call) { return handle_home_job(mode, call); };
+    api.route("POST", "/panal/projects/" + mode, Access::kAdmin, handler);
+    api.route("POST", "/panal/nodes/{}/projects/" + mode, Access::kAdmin, handler, RouteScope::kSwarmNodes);
+  }
 }
 
 // On such a node, a manager's services are not root, so its projects must not be either.
@@ -49,7 +52,7 @@ Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source i
 }
 
 // The response has the client's output, a null byte, and its result.
-Task<Result<>> ProjectServices::handle_prepare(Call& call) {
+Task<Result<>> ProjectServices::handle_home_job(std::string mode, Call& call) {
   CO_TRYV(check_permitted(call.node_id.empty()));
   CancelToken abandoned;
   std::shared_ptr<CancelToken> disconnected;
@@ -69,7 +72,7 @@ Task<Result<>> ProjectServices::handle_prepare(Call& call) {
     std::ranges::replace(text, '\0', ' ');
     co_return co_await write(text);
   };
-  const Result<std::string> response = co_await run_client("prepare", input, write_output, abandoned);
+  const Result<std::string> response = co_await run_client(std::move(mode), input, write_output, abandoned);
   if (disconnected) disconnected->remove_callback(&abandoned);
   CO_TRYV(
       co_await write('\0' + (response ? *response : dump(JsonObject{{"Error", response.error().message}}))));

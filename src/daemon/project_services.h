@@ -3,6 +3,7 @@
 #pragma once
 #include "api/api.h"
 #include "daemon/config/options.h"
+#include "daemon/project_jobs.h"
 #include "node/home_server.h"
 #include "sys/http/server.h"
 
@@ -19,11 +20,14 @@ class ProjectServices {
   ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server,
                   FactSource& facts, const std::string& program_dir);
 
-  void stop() { server_.stop(); }
+  void stop() {
+    server_.stop();
+    jobs_.stop();
+  }
 
  private:
   Task<Result<std::string>> run_client(std::string mode, Source input, Sink output, CancelToken& cancel);
-  Task<Result<>> handle_prepare(Call& call);
+  Task<Result<>> handle_home_job(std::string mode, Call& call);
   Task<stacks::HomeResult> carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel);
   std::vector<stacks::HomeContainer> observe(const std::string& project) const;
   Result<> check_permitted(bool is_own_request) const;
@@ -36,6 +40,7 @@ class ProjectServices {
   const std::string client_path_;
   bool is_listening_ = false;
   HomeServer server_;
+  ProjectJobs jobs_;
 };
 
 }  // namespace panal

@@ -35,7 +35,6 @@ struct GitDeployRequest {
   GitAnswers answers = {};
   std::string private_dir = {};  // It has the socket.
 };
-constexpr const char* kGitSocketName = "api.sock";
 
 // The client sends one with the name before it prepares the project, and a complete one before it sends the
 // deployment. It stops if the response is an error.

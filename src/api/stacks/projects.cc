@@ -3,6 +3,7 @@
 #include "api/access/gate.h"
 #include "api/stacks/home_view.h"
 #include "api/stacks/revisions.h"
+#include "api/stacks/summary.h"
 #include "manager/home_poller.h"
 #include "store/stack_recorder.h"
 #include "swarm/stacks/home_removal.h"
@@ -109,6 +110,7 @@ static Task<Result<>> handle_remove_home(ApiDeps& deps, Call& call) {
 
 void add_project_routes(Api& api) {
   api.route("GET", "/panal/projects", Access::kRead, handle_list_projects);
+  api.route("GET", "/panal/projects/summary", Access::kRead, handle_project_summary);
   api.route("GET", "/panal/stacks/{}/project", {Access::kRead, Subject::kStack}, handle_inspect_project);
   api.route("POST", "/panal/stacks/{}/home/release", Access::kAdmin, handle_read_home_release);
   api.route("DELETE", "/panal/stacks/{}/home", Access::kAdmin, handle_remove_home);

@@ -1,9 +1,8 @@
 // Handles GET /panal/status. It gathers the facts, and doctor/status_rows.h judges them.
-#include "agent/http_ingress/container_routes.h"
 #include "alerts/alerts.h"
 #include "api/doctor/problem_monitor.h"
-#include "api/http_ingress/report.h"
 #include "api/status/host_monitor.h"
+#include "api/status/workloads.h"
 #include "doctor/address_checks.h"
 #include "doctor/status_rows.h"
 #include "git/report.h"
@@ -74,14 +73,6 @@ ProtectionStatus collect_status_backups(const ApiDeps& deps, const DoctorReport&
   return backup_protection(read_backup_status(deps.backups->context()), report, now);
 }
 
-ContainersByRouteSource index_route_containers(const Containers& containers) {
-  ContainersByRouteSource index;
-  for (const auto& entry : containers.all())
-    if (const Container& container = entry.second->record; !container.managed_by_swarm)
-      index[source_name_of(container)].push_back(container.id);
-  return index;
-}
-
 enum class StatusProbes { kRecent, kNew };
 
 Task<DoctorReport> collect_status_problems(ApiDeps& deps, StatusProbes probes) {
@@ -99,13 +90,7 @@ Task<StatusReport> collect_status_report(ApiDeps& deps, HostMonitor& hosts, Stat
   StatusReport status;
   // The nodes come after the probes, whose work would count as the load of their hosts.
   status.report = co_await collect_status_problems(deps, probes);
-  WorkloadList list = co_await deps.problems->workloads();
-  status.workloads = std::move(list.workloads);
-  status.omitted_workloads = list.omitted;
-  ProblemMonitor::Reports reports = co_await deps.problems->known_reports();
-  mark_routes_with_open_ports(deps, reports.findings, reports.ingress);
-  add_closed_remote_routes(reports.findings.containers, reports.ingress);
-  add_site_rows(reports.ingress, index_route_containers(deps.containers), deps.loop.wall_now(), status);
+  const ProblemMonitor::Reports reports = co_await collect_workloads_and_sites(deps, status);
 
   status.git_projects = git::read_status(*deps.git, status.report).value_or(GitStatus{}).projects;
   for (GitProjectStatus& project : status.git_projects) {

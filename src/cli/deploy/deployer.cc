@@ -45,7 +45,17 @@ class ProjectDeployer {
         options_(options),
         api_(ctx.client, name_) {}
 
-  Result<int> run() {
+  Result<int> run() && {
+    Result<int> code = deploy();
+    report_.node = node_name_;
+    report_.adopts = preparation_.present && info_.service_count == 0;
+    report_.preparation = std::move(preparation_);
+    if (project_.report) *project_.report = std::move(report_);
+    return code;
+  }
+
+ private:
+  Result<int> deploy() {
     TRYV(find_swarm());
     const bool has_home = info_.home && info_.service_count > 0;
     if (project_.has_no_home && has_home)
@@ -65,12 +75,12 @@ class ProjectDeployer {
     if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
         !info_.has_swarm_services()) {
       options_.report("The project is up to date.");
+      report_.is_unchanged = true;
       return 0;
     }
     return send();
   }
 
- private:
   Result<> confirm_takeover() const {
     if (!project_.followed || !project_.followed->asks_before_takeover) return {};
     return confirm_statement(
@@ -184,7 +194,9 @@ class ProjectDeployer {
     for (const std::string& file : location_.env_files)
       request.env_files.push_back(relative_to(location_.dir, file));
     if (project_.checkout) request.commit = project_.checkout->commit;
-    if (project_.checkout || node_id_ != local_.node_id || !ctx_.client.address().host.starts_with("unix://"))
+    request.edit = project_.edit;
+    if (project_.checkout || project_.edit || node_id_ != local_.node_id ||
+        !ctx_.client.address().host.starts_with("unix://"))
       return request;
 
     request.environment = load.environment;
@@ -212,8 +224,11 @@ class ProjectDeployer {
 
   Result<> prepare() {
     TRYV(read_swarm_state());
-    if (!project_.checkout) describe_checkout(session_->request());
+    if (!project_.checkout && !project_.edit) describe_checkout(session_->request());
     TRY(preparation_, session_->prepare());
+    if (!preparation_.missing_variables.empty())
+      return fail(Code::kInvalid,
+                  "the project needs these variables: " + join(preparation_.missing_variables, ", "));
     TRY(content_, decode_json<compose::ReleaseContent>(preparation_.release.content));
     if (project_.checkout) TRYV(project_.checkout->examine(location_.dir, content_));
     for (const std::string& name : preparation_.missing_networks)
@@ -269,7 +284,7 @@ class ProjectDeployer {
 
   Result<int> preview() {
     if (!session_) print_places(preparation_.places, node_name_);
-    compose::Plan plan;
+    compose::Plan& plan = report_.plan;
     if (local_.is_manager) {
       TRY(plan, swarm_->preview(make_project_json()));
     }
@@ -282,10 +297,10 @@ class ProjectDeployer {
             plan, [](const auto& change) { return !change.error.empty() || !change.obstacle.empty(); }))
       return fail(Code::kInvalid,
                   "the swarm would reject a change, or could not run a task; nothing was changed");
-    const bool is_empty =
+    report_.is_unchanged =
         compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
-    cli::print_escaped_line(is_empty ? "The deployment would change nothing."
-                                     : "This was a dry run, so nothing was changed.");
+    cli::print_escaped_line(report_.is_unchanged ? "The deployment would change nothing."
+                                                 : "This was a dry run, so nothing was changed.");
     return 0;
   }
 
@@ -330,7 +345,9 @@ class ProjectDeployer {
     if (!has_turn)
       return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
     if (project_.followed) TRYV(project_.followed->before_sending(turn.ticket()));
+    const std::string ticket = turn.ticket();
     TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
+    if (outcome) report_.deployment = ticket;
     return outcome ? Result<int>(outcome->exit_code)
                    : fail(Code::kConflict, "another deployment has come first");
   }
@@ -348,6 +365,7 @@ class ProjectDeployer {
   home::Preparation preparation_;
   compose::ReleaseContent content_;
   std::optional<SwarmPart> swarm_;
+  ProjectReport report_;
 };
 
 }  // namespace

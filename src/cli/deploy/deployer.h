@@ -2,6 +2,7 @@
 // into steps, and the leader carries out both.
 #pragma once
 #include "cli/compose/swarm/options.h"
+#include "cli/compose/swarm/plan.h"
 #include "cli/deploy/home_session.h"
 
 namespace panal::deploy {
@@ -15,6 +16,15 @@ struct FollowOptions {
   std::function<Result<>(const std::string& deployment_id)> before_sending;
 };
 
+// What a deployment has found out, as far as it has come.
+struct ProjectReport {
+  std::string node;  // the name of the home
+  home::Preparation preparation;
+  compose::Plan plan;  // of the swarm's part, in a dry run
+  bool adopts = false, is_unchanged = false;
+  std::string deployment;  // its ID, once the swarm has accepted it
+};
+
 struct ProjectOptions {
   compose::LoadOptions load = {};
   std::string node = {};  // --node
@@ -24,6 +34,8 @@ struct ProjectOptions {
   Ask ask = ask_to_continue;
   Checkout* checkout = nullptr;  // set if the project's directory is in one
   std::optional<FollowOptions> followed = {};
+  std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
+  ProjectReport* report = nullptr;
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

@@ -26,16 +26,17 @@ HomeSession::HomeSession(const compose::Context& ctx, compose::ProjectLocation l
       ask_(std::move(ask)),
       checkout_(checkout),
       location_(std::move(location)),
-      path_(node_id.empty() ? "/panal/projects/prepare" : "/panal/nodes/" + node_id + "/projects/prepare"),
+      node_id_(node_id),
       request_(std::move(request)) {}
 
 // The response has the output of builds and pulls, a null byte, and the result.
-Result<home::Preparation> HomeSession::send() const {
+Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, const std::string& job,
+                       const std::string& request) {
   std::optional<std::string> result;
   const auto receive = [&](std::string_view data) {
     if (!result) {
       const size_t end = data.find('\0');
-      if (ctx_.progress == compose::ProgressMode::kText)
+      if (ctx.progress == compose::ProgressMode::kText)
         std::fwrite(data.data(), 1, std::min(end, data.size()), stderr);
       if (end == data.npos) return true;
       data.remove_prefix(end + 1);
@@ -44,19 +45,25 @@ Result<home::Preparation> HomeSession::send() const {
     result->append(data);
     return true;
   };
-  TRYV(ctx_.client.stream("POST", path_, receive, encode_json(request_)));
+  const std::string prefix = node_id.empty() ? "/panal" : "/panal/nodes/" + node_id;
+  TRYV(ctx.client.stream("POST", prefix + "/projects/" + job, receive, request));
   if (!result) return fail(Code::kUnavailable, "the connection to the project's node has ended");
-  TRY(const Json json, parse_json(*result));
+  TRY(Json json, parse_json(*result));
   if (bool_at(json, {"Absent"}))
     return fail(Code::kNotFound, compose::kAbsentResource, string_at(json, {"Error"}));
   if (find_at(json, {"Error"})) return fail(Code::kInvalid, string_at(json, {"Error"}));
-  return from_json<home::Preparation>(json);
+  return json;
 }
 
 Result<home::Preparation> HomeSession::prepare() {
   for (int round = 0; round < kMaxPreparationRounds; ++round) {
     if (copy_) request_.upload = copy_->upload();
-    TRY(home::Preparation preparation, send());
+    TRY(const Json response, call_home(ctx_, node_id_, "prepare", encode_json(request_)));
+    TRY(home::Preparation preparation, from_json<home::Preparation>(response));
+    if (request_.edit && preparation.needs_upload)
+      return fail(Code::kUnsupported, "the project's node needs Panal 0.22.0 or later for an edit");
+    if (request_.edit && !preparation.needed_files.empty())
+      return fail(Code::kNotFound, "the node has lost its copy of " + join(preparation.needed_files, ", "));
     if (preparation.needs_upload) {
       TRY(copy_,
           checkout_ ? LocalCopy::read(location_, *checkout_, request_.current) : LocalCopy::read(location_));

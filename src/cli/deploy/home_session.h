@@ -11,9 +11,14 @@ using Ask = std::function<Result<>(const std::vector<std::string>& statements)>;
 // Asks at a terminal.
 Result<> ask_to_continue(const std::vector<std::string>& statements);
 
+// Has the client on a node run a `job`, prints its output, and returns its result. An empty `node_id` selects
+// the daemon that the client is connected to.
+Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, const std::string& job,
+                       const std::string& request);
+
 class HomeSession {
  public:
-  // An empty `node_id` selects the daemon that the client is connected to. `checkout` may be null.
+  // `node_id` is as for call_home(). `checkout` may be null.
   HomeSession(const compose::Context& ctx, compose::ProjectLocation location, const std::string& node_id,
               home::PrepareRequest request, Ask ask, const Checkout* checkout);
 
@@ -23,13 +28,11 @@ class HomeSession {
   Result<home::Preparation> prepare();
 
  private:
-  Result<home::Preparation> send() const;
-
   const compose::Context& ctx_;
   const Ask ask_;
   const Checkout* checkout_;
   const compose::ProjectLocation location_;
-  const std::string path_;
+  const std::string node_id_;
   home::PrepareRequest request_;
   std::optional<LocalCopy> copy_;
 };

@@ -7,9 +7,9 @@
 
 #include "base/path.h"
 #include "cli/command/daemon_job.h"
+#include "cli/deploy/sandbox.h"
 #include "cli/git/fetch.h"
 #include "cli/git/project.h"
-#include "cli/git/sandbox.h"
 #include "compose/absent_resource.h"
 
 namespace panal::git {
@@ -73,21 +73,11 @@ class UnattendedDeployer {
         name, join(earlier, ", "))});
   }
 
-  Result<compose::Context> connect() const {
-    client::Config config = client::Config::load("");
-    if (!request_.options.registry_auth.empty()) {
-      TRY(config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
-    }
-    const client::ConnectionOptions connection{.host = std::string("unix://") + kSandboxSocket};
-    TRY(client::Address address, client::resolve_address(config, connection));
-    return compose::Context{client::Client(std::move(address), {}, ""), config, /*bin_dir=*/"", connection};
-  }
-
   Result<> deploy() {
-    TRYV(make_dirs(request_.private_dir + "/root"));
-    TRYV(enter_sandbox(request_.private_dir + "/root", request_.root, checkout_.root,
-                       request_.private_dir + "/" + kGitSocketName));
-    TRY(const compose::Context ctx, connect());
+    TRY(compose::Context ctx, deploy::enter_sandbox(request_.private_dir, request_.root, checkout_.root));
+    if (!request_.options.registry_auth.empty()) {
+      TRY(ctx.config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
+    }
     (void)checkout_.examine(project_.load);  // The deployer decides whether the project loads.
     TRY(const compose::ProjectLocation location, locate_in_checkout(project_));
     const auto announce = [&](const std::string& deployment) -> Result<> {

@@ -14,7 +14,7 @@ static Json inspect_local_image(const compose::Context& ctx, const std::string& 
   return ctx.client.images().inspect_raw(reference).value_or(nullptr);
 }
 
-static bool is_local_only(const compose::Context& ctx, const std::string& image_id) {
+bool is_local_only(const compose::Context& ctx, const std::string& image_id) {
   const auto client = ctx.client.with_api_version("1.53", "the origin of an image");
   const auto image =
       client && !image_id.empty() ? client->images().inspect_raw(image_id) : Result<Json>(nullptr);

@@ -23,4 +23,7 @@ bool needs_registry(const Candidate& candidate, const ImageIds& kept);
 Result<ImageIds> provide_images(const compose::Context& ctx, const Candidate& candidate,
                                 const compose::Project& sources, const ImageIds& kept);
 
+// Whether the node has the image, and no registry has provided it.
+bool is_local_only(const compose::Context& ctx, const std::string& image_id);
+
 }  // namespace panal::home

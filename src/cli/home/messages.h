@@ -5,6 +5,7 @@
 #include "compose/deploy/release.h"
 #include "model/enum_names.h"
 #include "model/home_json.h"
+#include "model/project_jobs.h"
 
 namespace panal::home {
 
@@ -20,6 +21,8 @@ struct Upload {
   compose::ReleaseOrigin origin = {};
   std::map<std::string, std::string> versions = {};  // by the path below the root
   std::map<std::string, std::string> contents = {};  // in base64, by digest
+  bool is_edit =
+      false;  // It lists only the files to change. The home makes such an upload, so it has no key.
 };
 
 struct PrepareRequest {
@@ -49,6 +52,8 @@ struct PrepareRequest {
   std::vector<std::string> kept_origins = {};
 
   std::optional<Upload> upload = {};
+  // In place of an upload. The home then keeps the project's other files, and the flags with which it runs.
+  std::optional<ProjectEdit> edit = {};
   std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
 
   // A leader of 0.21.0 sets only the second.
@@ -77,6 +82,7 @@ struct Preparation {
   // If one of these is set, the sender has to repeat its request.
   bool needs_upload = false, needs_credentials = false;
   std::vector<std::string> needed_files = {}, questions = {};
+  std::vector<std::string> missing_variables = {};  // only for an edit
 
   HomeRelease release = {};
   std::optional<HomeRelease> present = {};
@@ -91,6 +97,19 @@ struct Preparation {
   bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
 };
 
+// Asks for the project's source or the state of its images, or starts or stops its containers.
+struct OperationRequest {
+  ProjectAction action = ProjectAction::kSource;
+  std::string project = {};
+  HomeRelease current = {};  // empty for a project that Compose runs
+};
+
+template <class A>
+void fields(A& a, OperationRequest& request) {
+  a("Action", request.action);
+  a("Project", request.project);
+  a("Current", request.current);
+}
 template <class A>
 void fields(A& a, Upload& upload) {
   a("Git", upload.is_git);
@@ -128,6 +147,7 @@ void fields(A& a, PrepareRequest& request) {
   a("CurrentContainers", request.current_containers);
   a("KeptOrigins", request.kept_origins);
   a("Upload", request.upload);
+  a("Edit", request.edit);
   a("Credentials", request.credentials);
 }
 template <class A>
@@ -143,6 +163,7 @@ void fields(A& a, Preparation& preparation) {
   a("NeedsCredentials", preparation.needs_credentials);
   a("NeededFiles", preparation.needed_files);
   a("Questions", preparation.questions);
+  a("MissingVariables", preparation.missing_variables);
   a("Release", preparation.release);
   a("Present", preparation.present);
   a("Places", preparation.places);

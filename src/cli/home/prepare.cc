@@ -11,6 +11,7 @@
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/local_files.h"
 #include "cli/home/changes.h"
+#include "cli/home/edit.h"
 #include "cli/home/images.h"
 #include "client/networks.h"
 #include "client/volumes.h"
@@ -51,14 +52,17 @@ Result<> check_can_start(const YamlEntry& service, const compose::ServicePlace& 
 
 class Preparer {
  public:
-  Preparer(const compose::Context& ctx, const std::string& data_root, const PrepareRequest& request)
+  Preparer(const compose::Context& ctx, const std::string& data_root, PrepareRequest request)
       : ctx_(ctx),
-        request_(request),
-        store_(data_root, request.project),
+        request_(std::move(request)),
+        store_(data_root, request_.project),
         projects_dir_(data_root + "/projects") {}
 
   Result<Preparation> run() && {
+    if (request_.edit && !request_.edit->files.empty())
+      request_.upload.emplace();  // It may need a directory.
     TRY(survey_, survey_home(ctx_, store_, projects_dir_, request_));
+    if (request_.edit) TRYV(complete_edit(survey_, request_));
     if (!survey_.is_sender_at_home && !request_.upload) return Preparation{.needs_upload = true};
     if (is_own_directory()) survey_.claim = {survey_.directory, /*may_write=*/true};
     if (!survey_.is_sender_at_home)
@@ -71,11 +75,16 @@ class Preparer {
     const Candidate candidate{request_, survey_, project_, content_, out_.places, sent_ ? &*sent_ : nullptr};
     // A refusal may advise creating `.env` there.
     if (request_.is_followed && is_own_directory()) TRYV(make_dirs(survey_.directory, 0755));
+    if (std::vector<std::string> missing = find_missing_variables(candidate);
+        request_.edit && !missing.empty())
+      return Preparation{.missing_variables = std::move(missing)};
     TRYV(check_candidate(ctx_, candidate));
     TRYV(check_home_services());
     TRY(std::vector<std::string> questions, find_questions(ctx_, candidate));
     for (std::string& question : questions) ask(std::move(question));
     if (request_.comes_from_url() && sent_) ask_about_edited_files();
+    if (request_.edit)
+      for (std::string& question : find_edit_conflicts(survey_, *request_.edit)) ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
 
     ImageIds images = find_kept_images(ctx_, candidate, out_.warnings);
@@ -124,7 +133,7 @@ class Preparer {
     for (const auto& [name, value] : request_.set_variables) stored[name] = value;
 
     Variables environment = request_.set_variables;
-    if (survey_.is_sender_at_home && request_.environment)
+    if ((survey_.is_sender_at_home || request_.edit) && request_.environment)
       environment.merge(Variables(*request_.environment));
     environment.merge(Variables(stored));
     if (survey_.previous && survey_.previous->inputs.environment.contains("HOME"))
@@ -172,20 +181,13 @@ class Preparer {
     return sent_->select(project_, out_.warnings);
   }
 
-  std::string choose_root() const {
-    if (sent_) return sent_->root();
-    if (survey_.previous && survey_.previous->directory == survey_.directory) return survey_.previous->root;
-    const std::string repository = find_repository_root(survey_.directory);
-    return repository.empty() ? survey_.directory : repository;
-  }
-
   const std::map<std::string, DiskFile>& replaced_files() const {
     static const std::map<std::string, DiskFile> kNone;
     return sent_ ? sent_->replaced() : kNone;
   }
 
   Result<> place() {
-    content_.root = choose_root();
+    content_.root = sent_ ? sent_->root() : survey_.find_root();
     content_.manifest = sent_ ? sha256_hex(sent_->encode_manifest()) : survey_.ledger.manifest;
     compose::MachineFacts machine = read_machine_facts(ctx_);
     machine.read_small_files = [this](const std::string& path) {
@@ -325,7 +327,7 @@ class Preparer {
   }
 
   const compose::Context& ctx_;
-  const PrepareRequest& request_;
+  PrepareRequest request_;
   const ProjectStore store_;
   const std::string projects_dir_;
   HomeSurvey survey_;
@@ -352,8 +354,8 @@ compose::MachineFacts read_machine_facts(const compose::Context& ctx) {
 }
 
 Result<Preparation> prepare_project(const compose::Context& ctx, const std::string& data_root,
-                                    const PrepareRequest& request) {
-  return Preparer(ctx, data_root, request).run();
+                                    PrepareRequest request) {
+  return Preparer(ctx, data_root, std::move(request)).run();
 }
 
 }  // namespace panal::home

@@ -10,6 +10,6 @@ namespace panal::home {
 compose::MachineFacts read_machine_facts(const compose::Context& ctx);
 
 Result<Preparation> prepare_project(const compose::Context& ctx, const std::string& data_root,
-                                    const PrepareRequest& request);
+                                    PrepareRequest request);
 
 }  // namespace panal::home

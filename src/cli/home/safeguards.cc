@@ -16,12 +16,7 @@ namespace panal::home {
 namespace {
 
 Result<> check_variables(const Candidate& candidate) {
-  const auto& previous = candidate.survey.previous;
-  // A project that Compose runs at home with an unset variable means the same here.
-  if (!previous && (candidate.survey.is_sender_at_home || !candidate.survey.containers.empty())) return {};
-  std::vector<std::string> missing;
-  for (const std::string& name : candidate.content.unset_variables)
-    if (!previous || std::ranges::count(previous->unset_variables, name) == 0) missing.push_back(name);
+  const std::vector<std::string> missing = find_missing_variables(candidate);
   if (missing.empty()) return {};
   // A file on the node would hide the sender's.
   const bool is_tracked =
@@ -198,6 +193,16 @@ class QuestionFinder {
 };
 
 }  // namespace
+
+std::vector<std::string> find_missing_variables(const Candidate& candidate) {
+  const auto& previous = candidate.survey.previous;
+  // A project that Compose runs at home with an unset variable means the same here.
+  if (!previous && (candidate.survey.is_sender_at_home || !candidate.survey.containers.empty())) return {};
+  std::vector<std::string> missing;
+  for (const std::string& name : candidate.content.unset_variables)
+    if (!previous || std::ranges::count(previous->unset_variables, name) == 0) missing.push_back(name);
+  return missing;
+}
 
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_variables(candidate));

@@ -15,7 +15,9 @@ struct Candidate {
   const SentFiles* sent;  // null if the sender is at home
 };
 
-// Fails for a variable that has become unset, for a change that would leave data behind, and for a port in
+// Returns the variables that have become unset.
+std::vector<std::string> find_missing_variables(const Candidate& candidate);
+// Fails for such a variable, for a change that would leave data behind, and for a port in
 // use.
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate);
 // Fails if a relative mount leaves the root, and `needs_repository` says that it cannot do without that.

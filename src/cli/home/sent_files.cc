@@ -3,10 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/path.h"
 #include "cli/compose/operations/local_files.h"
 #include "compose/spec/scalars.h"
+#include "dockerfile/ignore.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::home {
@@ -37,6 +39,28 @@ SentFiles::SentFiles(const Upload& upload, const std::string& directory, const P
   for (const auto& [path, version] : upload.versions)
     if (path.starts_with(prefix_) && path == clean_path(path) && !version.empty())
       versions_[target_.root + "/" + path.substr(prefix_.size())] = version;
+  if (upload.is_edit) want_edit();
+}
+
+// An edit replaces its files whatever uses them. Those that Panal has written earlier stay as they are.
+void SentFiles::want_edit() {
+  for (const auto& [path, version] : versions_) target_.manifest[path] = {version, /*is_input=*/true};
+  for (const auto& [path, record] : ledger_.files)
+    if (!record.version.empty() && is_within(path, root()) && !read_disk_file(path).version.empty() &&
+        versions_.try_emplace(path, record.version).second)
+      target_.manifest[path] = {record.version};
+}
+
+Result<std::string> SentFiles::read_edited(const std::string& path) {
+  std::error_code error;
+  auto wanted = target_.manifest.find(path);
+  if (wanted == target_.manifest.end() || !wanted->second.is_input)
+    if (const auto linked = target_.manifest.find(std::filesystem::canonical(path, error));
+        linked != target_.manifest.end())
+      wanted = linked;
+  if (wanted == target_.manifest.end()) return compose::read_project_file(path);
+  wanted->second.is_env = !is_compose_file_name(path);
+  return wanted->second.is_input ? find_content(wanted->first) : compose::read_project_file(path);
 }
 
 Result<std::string> SentFiles::find_content(const std::string& path) {
@@ -61,6 +85,7 @@ Result<std::string> SentFiles::find_content(const std::string& path) {
 
 Result<std::string> SentFiles::read(const std::string& requested) {
   std::string path = clean_absolute_path(requested);
+  if (upload_.is_edit) return read_edited(path);
   for (size_t links = 0; links < kMaxFollowedLinks; ++links) {
     const auto sent = versions_.find(path);
     const auto record = ledger_.files.find(path);
@@ -146,7 +171,7 @@ void SentFiles::keep_files_of_containers(const compose::Project& project) {
     }
 }
 
-Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
+void SentFiles::want_used_files(const compose::Project& project, std::vector<std::string>& warnings) {
   std::set<std::string> mounted, built;
   for (const YamlEntry& service : project.section("services").entries) {
     std::ranges::move(compose::list_mounted_paths(project, service.value),
@@ -179,7 +204,10 @@ Result<> SentFiles::select(const compose::Project& project, std::vector<std::str
   std::erase_if(target_.manifest, [](const auto& entry) {
     return entry.second.is_seed && !read_disk_file(entry.first).version.empty();
   });
+}
 
+Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
+  if (!upload_.is_edit) want_used_files(project, warnings);
   for (const auto& [path, file] : target_.manifest)
     if (const Result<std::string> content = find_content(path);
         !content && content.error().code != Code::kUnavailable)
@@ -227,6 +255,42 @@ Result<> SentFiles::store_contents() {
   return {};
 }
 
+// An edit has only some files of a build. The others are those in the directory that the build does not
+// ignore.
+Result<> SentFiles::add_unedited_files(const std::string& source, std::set<std::string>& files) const {
+  namespace fs = std::filesystem;
+  if (!is_within(source, root())) return {};
+  const std::string ignore_file = source + "/.dockerignore";
+  const PathPatterns ignored =
+      PathPatterns::parse(replaced_.contains(ignore_file) ? replaced_.at(ignore_file).content
+                                                          : read_disk_file(ignore_file).content)
+          .value_or(PathPatterns());
+  std::error_code error;
+  if (!fs::is_directory(source, error)) {
+    files.insert(source);
+    return {};
+  }
+  files.insert(ignore_file);
+  size_t bytes = 0;
+  for (auto entry = fs::recursive_directory_iterator(source, error); !error && entry != fs::end(entry);
+       entry.increment(error)) {
+    const std::string path = entry->path(), relative = path.substr(source.size() + 1);
+    const fs::file_status status = entry->symlink_status(error);
+    const bool is_ignored = ignored.matches(relative);
+    if (is_ignored && !ignored.may_include_descendant(relative)) entry.disable_recursion_pending();
+    if (is_ignored || !(fs::is_regular_file(status) || fs::is_symlink(status))) continue;
+    files.insert(path);
+    const size_t size = fs::is_symlink(status) ? 0 : entry->file_size(error);
+    bytes += size;
+    if (files.size() > kMaxSentFiles || bytes > kMaxSentBytes || size > kMaxFileBytes)
+      return fail(Code::kTooLarge,
+                  fmt::format("the build context {} is too large for an edit, at {}: leave its data out with "
+                              ".dockerignore",
+                              source, relative));
+  }
+  return error ? fail(sys_error(error.value(), "read", source)) : Result<>{};
+}
+
 Result<compose::Project> SentFiles::stage_builds(compose::Project project, const std::string& directory) {
   const auto stage = [&](const std::string& path) { return directory + path.substr(root().size()); };
   std::set<std::string> files;
@@ -240,6 +304,11 @@ Result<compose::Project> SentFiles::stage_builds(compose::Project project, const
     for (const std::string& source : compose::list_build_paths(project, service.value))
       files.merge(list_reachable(source));
   if (files.empty()) return project;
+  if (upload_.is_edit)
+    for (const YamlEntry& service : project.section("services").entries)
+      for (const std::string& source : compose::list_build_paths(project, service.value))
+        if (!list_reachable(source).empty() || !std::filesystem::is_directory(source))
+          TRYV(add_unedited_files(source, files));
   for (YamlEntry& service : project.model.at("services").entries) {
     YamlNode* build = service.value.find("build");
     if (!build) continue;
@@ -251,7 +320,7 @@ Result<compose::Project> SentFiles::stage_builds(compose::Project project, const
   // Without Git, a mounted file is the home's.
   for (const std::string& path : files) {
     DiskFile file = read_disk_file(path);
-    if (target_.manifest.contains(path)) {
+    if (upload_.is_edit ? replaced_.contains(path) : target_.manifest.contains(path)) {
       file.version = versions_.at(path);
       TRY(file.content, find_content(path));
     }

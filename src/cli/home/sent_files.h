@@ -42,6 +42,10 @@ class SentFiles {
   std::vector<std::string> list_below(const std::string& path) const;
   // Returns the sent files at or below the path, with the links on the way and what they lead to.
   std::set<std::string> list_reachable(const std::string& path) const;
+  void want_edit();
+  Result<std::string> read_edited(const std::string& path);
+  Result<> add_unedited_files(const std::string& source, std::set<std::string>& files) const;
+  void want_used_files(const compose::Project& project, std::vector<std::string>& warnings);
   void keep_files_of_containers(const compose::Project& project);
   void add_mounted(const std::string& source, std::vector<std::string>& warnings);
   Result<std::string> find_content(const std::string& path);

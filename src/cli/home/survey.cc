@@ -17,11 +17,15 @@ static Result<std::string> read_containers(const compose::Context& ctx, const st
     if (container.hash.empty() || container.is_one_off) continue;
     TRY(survey.details[container.id], ctx.client.containers().inspect(container.id));
     survey.containers[container.service].push_back(container);
-    std::vector<std::string>& files = survey.file_sets[container.service];
-    files.clear();
-    for (const std::string& label : {compose::label::kConfigFiles, compose::label::kEnvFiles})
-      for (const std::string& path : split(compose::label_value(summary.labels, label), ','))
-        if (path.starts_with('/')) files.push_back(path);
+    const auto list_paths = [&summary](const std::string& label) {
+      std::vector<std::string> paths = split(compose::label_value(summary.labels, label), ',');
+      std::erase_if(paths, [](const std::string& path) { return !path.starts_with('/'); });
+      return paths;
+    };
+    survey.compose_files = list_paths(compose::label::kConfigFiles);
+    survey.env_files = list_paths(compose::label::kEnvFiles);
+    std::vector<std::string>& files = survey.file_sets[container.service] = survey.compose_files;
+    files.insert(files.end(), survey.env_files.begin(), survey.env_files.end());
     directory = compose::label_value(summary.labels, compose::label::kWorkingDir);
   }
   return directory.starts_with('/') ? clean_absolute_path(directory) : "";
@@ -36,6 +40,12 @@ static std::string choose_new_directory(const ProjectStore& store, const std::st
   if (!below.empty() && is_valid_name(upload.repository, 1) && !store.is_claimed_by_another(shared))
     return shared;
   return projects_dir + "/" + request.project + below;
+}
+
+std::string HomeSurvey::find_root() const {
+  if (previous && previous->directory == directory) return previous->root;
+  const std::string repository = find_repository_root(directory);
+  return repository.empty() ? directory : repository;
 }
 
 Result<HomeSurvey> survey_home(const compose::Context& ctx, const ProjectStore& store,

@@ -11,6 +11,7 @@ struct HomeSurvey {
   compose::ContainersByService containers;
   std::map<std::string, client::ContainerDetails> details;    // by ID
   std::map<std::string, std::vector<std::string>> file_sets;  // the Compose and env files, by service
+  std::vector<std::string> compose_files, env_files;          // those of the newest container
   // These two describe the current release, also if that is at another home.
   std::optional<compose::ReleaseContent> previous;
   std::optional<compose::Project> previous_project;
@@ -20,6 +21,9 @@ struct HomeSurvey {
   std::string directory;           // empty until the sender's upload shows where a new one belongs
   std::string former_directory;    // if it has moved since the containers were created
   bool is_sender_at_home = false;  // Its directory is the project's.
+
+  // Returns the directory above the project's files, which mirrors the root of a repository.
+  std::string find_root() const;
 };
 
 // The first of these is the project's directory:

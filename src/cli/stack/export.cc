@@ -54,6 +54,10 @@ static Result<compose::Plan> check_export(const compose::Context& ctx, const std
   TRY(compose::Plan plan,
       compose::preview_deployment(ctx, project,
                                   {.steps = {.prune = true}, .warn = ignore, .warn_about_image = ignore}));
+  return list_export_differences(std::move(plan));
+}
+
+compose::Plan list_export_differences(compose::Plan plan) {
   // Every deployment runs a job again, and the user may lack the rights for this one.
   std::erase_if(plan, [](const compose::PlannedChange& change) {
     using enum compose::PlannedChange::Action;
@@ -63,14 +67,18 @@ static Result<compose::Plan> check_export(const compose::Context& ctx, const std
   return plan;
 }
 
-Result<StackExport> read_stack_export(const compose::Context& ctx, const std::string& name) {
+Result<std::string> export_stack_text(const compose::Context& ctx, const std::string& name) {
   // A daemon without this route has no users.
   if (string_at(ctx.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "read")
     return fail(Code::kForbidden,
                 "an export needs the role deploy, because the role read sees no commands or values");
   TRY(const compose::DeployedStack stack, read_deployed_stack(ctx.client, name));
-  const std::string text =
-      compose::to_yaml(compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));
+  return compose::to_yaml(
+      compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));
+}
+
+Result<StackExport> read_stack_export(const compose::Context& ctx, const std::string& name) {
+  TRY(const std::string text, export_stack_text(ctx, name));
   return StackExport{.text = text, .changes = check_export(ctx, name, text)};
 }
 

@@ -169,7 +169,8 @@ JsonArray plan_json(const Plan& plan) {
       fields.push_back(std::move(item));
     }
     const bool exists = change.action == Action::kUpdate || change.action == Action::kKeep;
-    if (change.kind == "service" && exists) entry["changes"] = std::move(fields);
+    if ((change.kind == "service" || change.kind == "container") && exists)
+      entry["changes"] = std::move(fields);
     if (change.restarts) entry["restarts"] = to_json(*change.restarts);
     if (change.runs_job) entry["runs_job"] = true;
     if (!change.error.empty()) entry["error"] = change.error;

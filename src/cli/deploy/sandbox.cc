@@ -1,4 +1,4 @@
-#include "cli/git/sandbox.h"
+#include "cli/deploy/sandbox.h"
 
 #include <grp.h>
 #include <sched.h>
@@ -7,15 +7,16 @@
 #include <sys/stat.h>
 
 #include "base/fd.h"
+#include "model/client_jobs.h"
 #include "sys/tls/sha256_digest.h"
 
-namespace panal::git {
+namespace panal::deploy {
 
+static constexpr const char* kSandboxSocket = "/api.sock";
 static constexpr uid_t kUnprivilegedId = 65534;
 
 static Result<> check_sandbox_call(int status, std::string_view call, std::string_view object = {}) {
-  return status == 0 ? Result<>{}
-                     : fail(wrap("cannot confine the repository", sys_error(errno, call, object)));
+  return status == 0 ? Result<>{} : fail(wrap("cannot confine the project", sys_error(errno, call, object)));
 }
 
 static Result<> bind_into_sandbox(const std::string& source, const std::string& target) {
@@ -23,9 +24,8 @@ static Result<> bind_into_sandbox(const std::string& source, const std::string& 
                             source);
 }
 
-Result<> enter_sandbox(const std::string& mount_point, const std::string& checkout, const std::string& target,
-                       const std::string& socket) {
-  const std::string& root = mount_point;
+static Result<> confine(const std::string& root, const std::string& socket, const std::string& checkout,
+                        const std::string& target) {
   sha256_hex("");  // The client loads OpenSSL at its first use, and the sandbox has no libraries.
   TRYV(check_sandbox_call(::unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC), "unshare"));
   TRYV(check_sandbox_call(::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), "mount", "/"));
@@ -36,7 +36,7 @@ Result<> enter_sandbox(const std::string& mount_point, const std::string& checko
   TRYV(check_sandbox_call(::chmod((root + "/tmp").c_str(), 01777), "chmod"));
   TRYV(write_file(root + kSandboxSocket, ""));
   TRYV(write_file(root + "/dev/null", ""));
-  TRYV(bind_into_sandbox(checkout, root + target));
+  if (!checkout.empty()) TRYV(bind_into_sandbox(checkout, root + target));
   TRYV(bind_into_sandbox(socket, root + kSandboxSocket));
   TRYV(bind_into_sandbox("/dev/null", root + "/dev/null"));
 
@@ -50,4 +50,14 @@ Result<> enter_sandbox(const std::string& mount_point, const std::string& checko
   return check_sandbox_call(::setenv("HOME", "/tmp", /*overwrite=*/1), "setenv");
 }
 
-}  // namespace panal::git
+Result<compose::Context> enter_sandbox(const std::string& private_dir, const std::string& checkout,
+                                       const std::string& target) {
+  TRYV(make_dirs(private_dir + "/root"));
+  TRYV(confine(private_dir + "/root", private_dir + "/" + kJobSocketName, checkout, target));
+  const client::Config config = client::Config::load("");
+  const client::ConnectionOptions connection{.host = std::string("unix://") + kSandboxSocket};
+  TRY(client::Address address, client::resolve_address(config, connection));
+  return compose::Context{client::Client(std::move(address), {}, ""), config, /*bin_dir=*/"", connection};
+}
+
+}  // namespace panal::deploy

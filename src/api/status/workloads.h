@@ -1,0 +1,11 @@
+// Gathers the rows that the status and the list of projects share.
+#pragma once
+#include "api/doctor/problem_monitor.h"
+#include "model/status_report.h"
+
+namespace panal {
+
+// Fills in the workloads and the sites, and returns the reports from which the sites come.
+Task<ProblemMonitor::Reports> collect_workloads_and_sites(ApiDeps& deps, StatusReport& status);
+
+}  // namespace panal

@@ -1,0 +1,166 @@
+"""The routes with which a browser lists, edits and controls projects."""
+
+import json
+import os
+import socket
+
+import cluster
+from git.base import GitCase
+from projects.fixture import Copy, ProjectCase, compose_file, containers, runs, service
+from talk import until
+from users import User
+
+MARKER = "marker-of-the-host"
+
+
+class Browser:
+    """`api` sends a request as a user, or on a daemon's socket."""
+
+    def __init__(self, api):
+        self.api = api
+
+    def run(self, action, project="shop", **body):
+        return json.loads(self.api("POST", f"/panal/projects/{project}/{action}", body).expect().body.splitlines()[-1])["Result"]
+
+    def check(self, action, project="shop", **body):
+        result = self.run(action, project, **body)
+        assert "Error" not in result, result
+        return result
+
+    def deploy(self, project="shop", **body):
+        """Returns the deployment's result."""
+        result = self.check("deploy", project, **body)
+        assert "Deployment" in result, result
+        path = f"/panal/stacks/{project}/deployments/{result['Deployment']}"
+        until(lambda: self.api("GET", path).expect().json["Result"] != "open", "the deployment ends", cluster.PATIENCE)
+        return self.api("GET", path).json["Result"]
+
+    def files(self, project="shop", **body):
+        return {file["Name"]: file for file in self.check("source", project, **body)["Files"]}
+
+    def rows(self):
+        return {row["Name"]: row for row in self.api("GET", "/panal/projects/summary").expect().json["Projects"]}
+
+    def wait_for_state(self, state, project="shop"):
+        until(lambda: self.rows().get(project, {}).get("State") == state, f"{project} is {state}", cluster.PATIENCE)
+
+
+def files(**texts):
+    return [{"Name": name.replace("_", "."), "Text": text} for name, text in texts.items()]
+
+
+class BrowserTest(ProjectCase):
+    def browser(self, name, *flags):
+        user = User(self.cluster, name, *flags)
+        self.addCleanup(self.panal, "user", "rm", name)
+        return Browser(user.api)
+
+    def test_an_adopted_project_is_edited_in_its_directory_on_another_node(self):
+        admin, worker = self.browser("owner", "--role", "admin"), self.cluster.host(2)
+        worker.load("alpine")
+        home = Copy(worker, "/home/user/shop")
+        home.write("shop.yml", compose_file(web=service("! grep bad /conf/text && sleep 999", volumes=["./conf:/conf:ro", "./data:/data"], hostname="${NAME}"),
+                                            app={**service(), "image": "shop-app", "build": "."}))
+        for name, text in {".env": "NAME=one", "conf/text": "one", "data/orders": "42", "Dockerfile": "FROM alpine\nCOPY .env app.txt /\n", "app.txt": "app"}.items():
+            home.write(name, text)
+        home.panal("compose", "-f", "shop.yml", "up", "-d").check()
+        until(lambda: admin.rows().get("shop", {}).get("Working") == 2, "the node has reported both containers", cluster.PATIENCE)
+        row, before = admin.rows()["shop"], runs(worker)
+        self.assertEqual((row["Kind"], row["Node"], row["State"]), ("compose", "node2", "working"))
+        self.assertTrue(admin.check("preview", NodeID=row["NodeID"])["Adopts"])
+        self.assertEqual((admin.deploy(NodeID=row["NodeID"]), runs(worker), admin.rows()["shop"]["Kind"]), ("succeeded", before, "project"))
+
+        source = admin.files()
+        self.assertEqual((next(iter(source)), set(source)), ("shop.yml", {"shop.yml", ".env", "conf/text", "Dockerfile"}))
+        edit = [{**source[".env"], "Text": "NAME=two"}]
+        self.assertIn(("recreate", "shop_web"), [(change["act"], change["name"]) for change in admin.check("preview", Files=edit)["Plan"]])
+        (question,) = admin.check("deploy", Files=edit)["Questions"]
+        self.assertEqual((runs(worker), home.read(".env")), (before, "NAME=one"))
+        self.assertEqual(admin.deploy(Files=edit, Accepted=[question]), "succeeded")
+        self.assertEqual((worker.exec("shop-web-1", "hostname").line, worker.exec("shop-app-1", "cat", "/.env", "/app.txt").out), ("two", "NAME=twoapp"))
+
+        self.assertEqual(admin.deploy(Files=[{**source["conf/text"], "Text": "bad"}]), "restored")
+        self.assertEqual([home.read(name) for name in (".env", "conf/text", "data/orders")], ["NAME=two", "one", "42"])
+        self.assertIn("is not the version that you have edited", admin.check("deploy", Files=[{**source[".env"], "Text": "NAME=three"}])["Questions"][0])
+        self.assertIn("hostname", json.dumps(admin.check("diff", From=1, To=2)))
+
+    def test_both_kinds_of_service_stop_start_and_go(self):
+        admin = self.browser("owner", "--role", "admin")
+        text = compose_file(db=service(hostname="${NAME}", volumes=["./db.conf:/db.conf"]), web=service(deploy={"replicas": 2}, depends_on=["db"]))
+        self.assertEqual(admin.run("preview", Files=files(compose_yaml=text))["MissingVariables"], ["NAME"])
+        broken = admin.run("deploy", Files=files(compose_yaml="services:\n  web:\n    imagee: x\n"))
+        self.assertEqual((broken["File"], broken["Line"]), ("compose.yaml", 3))
+        self.assertEqual(admin.deploy(Files=files(compose_yaml=text, db_conf="one"), Variables={"NAME": "db"}), "succeeded")
+        self.assertEqual(admin.deploy(Files=[{**admin.files()["db.conf"], "Text": "two"}]), "succeeded")
+        self.assertEqual((self.manager.exec("shop-db-1", "cat", "/db.conf").out, admin.files()["compose.yaml"]["Text"]), ("two", text))
+        self.assertEqual({image["Service"]: image["State"] for image in admin.check("images")["Images"]}, {"db": "local", "web": "current"})
+
+        admin.check("stop")
+        admin.wait_for_state("stopped")
+        self.assertEqual(runs(self.manager), {})
+        admin.check("start")
+        until(lambda: admin.rows()["shop"]["Working"] == 3, "all run again", cluster.PATIENCE)
+        before = runs(self.manager)
+        admin.check("restart")
+        self.assertNotEqual(runs(self.manager), before)
+        self.assertEqual(self.manager.api("GET", "/services/shop_web").json["Spec"]["TaskTemplate"]["ForceUpdate"], 1)
+        admin.check("remove")
+        self.assertEqual(containers(self.manager), {})
+
+    def test_each_role_has_the_rights_of_its_client(self):
+        deployer, reader = self.browser("ci", "--role", "deploy", "--stack", "shop", "--stack", "blog"), self.browser("viewer", "--role", "read")
+        root = Browser(self.manager.api)
+        for name in ("blog", "other"):
+            self.assertEqual(root.deploy(name, Files=files(compose_yaml=compose_file(web=service()), _env="KEY=confidential")), "succeeded")
+        before = runs(self.manager, "blog")
+        for action in ("source", "preview", "deploy", "images", "stop", "restart", "remove"):
+            refused = deployer.run(action, "blog")
+            self.assertIn("admin", refused["Error"], action)
+            self.assertNotIn("confidential", json.dumps(refused))
+            for user, name in ((deployer, "other"), (reader, "blog")):
+                self.assertEqual(user.api("POST", f"/panal/projects/{name}/{action}", {}).status, 403)
+        self.assertEqual((runs(self.manager, "blog"), set(deployer.rows()), set(reader.rows()) - {"shop"}), (before, {"blog"}, {"blog", "other"}))
+
+        marker = Copy(self.manager, "/home/user/private")
+        marker.write("marker", f"KEY={MARKER}\n")
+        path = marker.directory + "/marker"
+        for text in (compose_file(web=service(env_file=path)), compose_file({"include": [path]}, web=service()),
+                     compose_file({"secrets": {"key": {"file": "../.." + path}}}, web=service(secrets=["key"])),
+                     compose_file(web=service(volumes=[path + ":/marker:ro"]))):
+            refused = deployer.run("deploy", Files=files(compose_yaml=text), Swarm=True)
+            self.assertIn("Error", refused, text)
+            self.assertNotIn(MARKER, json.dumps(refused))
+        for name in ("../.." + path, path, "a/../../b"):
+            self.assertEqual(deployer.api("POST", "/panal/projects/shop/deploy", {"Files": [{"Name": name, "Text": ""}], "Swarm": True}).status, 400)
+        self.assertEqual((marker.read("marker"), set(deployer.rows())), (f"KEY={MARKER}\n", {"blog"}))
+
+        text = compose_file({"secrets": {"key": {"file": "key.txt"}}}, web=service(env_file="web.env", secrets=["key"]))
+        self.assertEqual(deployer.deploy(Files=files(compose_yaml=text, web_env="A=1", key_txt="key"), Swarm=True), "succeeded")
+        exported = deployer.check("source")
+        self.assertEqual((exported["Exported"], exported["Plan"], deployer.rows()["shop"]["Deployment"]["User"]), (True, [], "ci"))
+        self.assertEqual(deployer.deploy(Pull=True), "succeeded")
+        deployer.check("stop")
+        deployer.wait_for_state("stopped")
+        self.assertEqual([change["name"] for change in reader.check("diff", From=0, To=1)["Plan"]], ["shop_web"])
+
+
+class SingleServerTest(GitCase):
+    def test_a_first_project_outlasts_its_tab_and_a_followed_one_is_read_only(self):
+        browser = Browser(self.manager.api)
+        gate = {**service(), "image": "gated", "build": "."}
+        pasted = files(compose_yaml=compose_file(web=gate), Dockerfile="FROM alpine\nRUN sleep 999 || true\n")
+        self.assertEqual((browser.rows(), browser.check("preview", Files=pasted)["Plan"][0]["act"]), ({}, "create"))
+        self.assertFalse(os.path.exists(self.manager.data_root + "/projects"))
+        questions = browser.check("deploy", Files=pasted)["Questions"]
+        body = json.dumps({"Files": pasted, "Accepted": questions})
+        with socket.socket(socket.AF_UNIX) as tab:
+            tab.connect(self.manager.socket)
+            tab.sendall(f"POST /panal/projects/shop/deploy HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            (pid,) = self.wait(lambda: self.manager.run_in("pgrep", "-fx", "sleep 999").lines, "the build waits")
+        self.manager.run_in("kill", pid).check()
+        browser.wait_for_state("working")
+
+        commit = self.repository.push({"apps/site/compose.yaml": compose_file(web=service())})
+        self.follow("--yes").check()
+        self.assertEqual(browser.rows()["site"]["Git"]["Commit"][:len(commit)], commit)
+        self.assertEqual(self.manager.api("POST", "/panal/projects/site/deploy", {"Files": pasted}).status, 409)
