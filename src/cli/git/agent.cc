@@ -7,9 +7,9 @@
 
 #include "base/path.h"
 #include "cli/command/daemon_job.h"
+#include "cli/deploy/sandbox.h"
 #include "cli/git/fetch.h"
 #include "cli/git/project.h"
-#include "cli/git/sandbox.h"
 #include "compose/absent_resource.h"
 
 namespace panal::git {
@@ -56,6 +56,12 @@ class UnattendedDeployer {
     return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
   }
 
+  bool is_changed_file(const std::string& path) const {
+    return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
+      return is_within("/" + path, clean_absolute_path(unchanged));
+    });
+  }
+
   // The directory gives a project its name, so a new one may be an earlier one that was moved.
   Result<> confirm_name(const std::string& name) {
     const std::vector<std::string> earlier =
@@ -67,21 +73,11 @@ class UnattendedDeployer {
         name, join(earlier, ", "))});
   }
 
-  Result<compose::Context> connect() const {
-    client::Config config = client::Config::load("");
-    if (!request_.options.registry_auth.empty()) {
-      TRY(config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
-    }
-    const client::ConnectionOptions connection{.host = std::string("unix://") + kSandboxSocket};
-    TRY(client::Address address, client::resolve_address(config, connection));
-    return compose::Context{client::Client(std::move(address), {}, ""), config, /*bin_dir=*/"", connection};
-  }
-
   Result<> deploy() {
-    TRYV(make_dirs(request_.private_dir + "/root"));
-    TRYV(enter_sandbox(request_.private_dir + "/root", request_.root, checkout_.root,
-                       request_.private_dir + "/" + kGitSocketName));
-    TRY(const compose::Context ctx, connect());
+    TRY(compose::Context ctx, deploy::enter_sandbox(request_.private_dir, request_.root, checkout_.root));
+    if (!request_.options.registry_auth.empty()) {
+      TRY(ctx.config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
+    }
     (void)checkout_.examine(project_.load);  // The deployer decides whether the project loads.
     TRY(const compose::ProjectLocation location, locate_in_checkout(project_));
     const auto announce = [&](const std::string& deployment) -> Result<> {
@@ -94,15 +90,11 @@ class UnattendedDeployer {
 
     project_.accepts_all = request_.answers.accepts_all;
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
-    project_.default_node = request_.options.node_id;
-    project_.asks_before_takeover = location.name != request_.owned_name;
-    project_.before_sending = announce;
-    project_.removed_files = request_.removed_files;
-    project_.is_changed_file = [this](const std::string& path) {
-      return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
-        return is_within("/" + path, clean_absolute_path(unchanged));
-      });
-    };
+    project_.followed = {.default_node = request_.options.node_id,
+                         .asks_before_takeover = location.name != request_.owned_name,
+                         .is_changed_file = std::bind_front(&UnattendedDeployer::is_changed_file, this),
+                         .removed_files = request_.removed_files,
+                         .before_sending = announce};
     TRYV(confirm_name(location.name));
     const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
                                          .atomic = compose::Atomic::kUnattended,

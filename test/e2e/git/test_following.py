@@ -75,13 +75,14 @@ class CommitTest(GitCase):
             "apps/app/compose.yaml": compose_file({"networks": {"proxy": {"external": True}}}, web=service(networks=["proxy"])),
             "apps/proxy/compose.yaml": compose_file({"networks": {"default": {"name": "proxy"}}}, web=service()),
             "apps/late/compose.yaml": compose_file(web={**service(), "image": "127.0.0.1:9/late:1"}),
+            "apps/built/compose.yaml": compose_file(web={**service(), "image": "built", "build": "."}), "apps/built/Dockerfile": "FROM 127.0.0.1:9/late:1\n",
             "apps/spread/compose.yaml": compose_file(web={**service(deploy={"replicas": 1}), "image": "127.0.0.1:9/late:1"})})
         self.assertEqual(self.follow("--yes").code, 1)
-        self.assertEqual(self.states(), {"app": "current", "proxy": "current", "late": "waiting", "spread": "waiting"})
+        self.assertEqual(self.states(), {"app": "current", "proxy": "current", "late": "waiting", "built": "waiting", "spread": "waiting"})
         self.assertIn("connection refused", self.projects()["late"]["Message"].lower())
         self.panal("tag", "alpine", "127.0.0.1:9/late:1").check()
         self.sync().check()
-        self.assertEqual([len(self.deployments(name)) for name in ("late", "spread")], [1, 1])
+        self.assertEqual([len(self.deployments(name)) for name in ("late", "built", "spread")], [1, 1, 1])
         self.assertEqual(self.deployment_problems(), [])
 
     def test_a_change_by_hand_and_a_pause_last(self) -> None:
@@ -137,6 +138,17 @@ class CommitTest(GitCase):
         shown = self.manager.api("GET", "/panal/git").expect().body.decode() + self.manager.engine_log(1000)
         self.assertFalse([secret for secret in ("confidential", TOKEN[:6]) if secret in shown])
 
+    def test_no_container_and_no_build_gets_a_file_that_is_not_plain(self) -> None:
+        encrypted, built = "key: ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]\n", compose_file(web={**service(), "image": "built", "build": "."})
+        self.repository.push({"apps/mounts/compose.yaml": SITE, "apps/mounts/conf/deep/key": "\0GITCRYPT\0data",
+                              "apps/builds/compose.yaml": built, "apps/builds/Dockerfile": "FROM alpine\n", "apps/builds/keys/all.yaml": encrypted})
+        self.assertEqual(self.follow("--yes").code, 1)
+        self.assertIn("apps/mounts/conf/deep/key is encrypted by git-crypt", self.projects()["mounts"]["Message"])
+        self.assertIn("apps/builds/keys/all.yaml is encrypted by SOPS", self.projects()["builds"]["Message"])
+        self.assertEqual((self.states(), self.manager.containers()), ({"mounts": "failed", "builds": "failed"}, []))
+        self.repository.push({"apps/mounts/conf/deep/key": "plain", "apps/mounts/unused.yaml": encrypted, "apps/builds/.dockerignore": "keys\n"})
+        self.sync().check()
+
     def test_the_example_deploys_once_without_following(self) -> None:
         shutil.copytree(lab.REPO + "/examples/git-repository", self.repository.path, dirs_exist_ok=True)
         self.repository.push({})
@@ -147,6 +159,23 @@ class CommitTest(GitCase):
         self.assertIn("Deployed from Git", self.cluster.get_when_up(1, 8080))
         self.wait(lambda: "Deployed from Git" in self.panal("logs", "monitor-check-1").out, "the other project reaches the site")
         self.assertEqual(self.projects(), {})
+
+    def test_a_single_deployment_asks_about_a_duplicate_and_an_edited_file(self) -> None:
+        def deploy_once(*flags: str) -> lab.Result:
+            return self.manager.run_in("env", "-i", "PATH=/usr/bin", PANAL, "-H", "unix://" + self.manager.socket,
+                                       "deploy", self.url + "#main:apps/*", "--token-file", self.token_file, *flags)
+
+        self.repository.push({"apps/site/compose.yaml": SITE, "apps/site/conf/text": "one"})
+        self.form_swarm()
+        self.clone()
+        Copy(self.manager, "/home/user/home/apps/site").panal("compose", "-p", "old", "up", "-d").check()
+        self.assertFails(deploy_once(), "The project old runs from /home/user/home/apps/site")
+        deploy_once("--yes").check()
+        home = Copy(self.manager, self.manager.data_root + "/projects/home/apps/site")
+        home.write("conf/text", "edited")
+        self.repository.push({"apps/site/conf/text": "two"})
+        self.assertFails(deploy_once(), "conf/text differs on the node")
+        self.assertEqual(home.read("conf/text"), "edited")
 
 
 class SharedStateTest(GitCase):
