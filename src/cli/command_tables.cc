@@ -33,6 +33,7 @@ std::span<const CommandTable> all_commands() {
       backup_commands(),
       alert_commands(),
       user_commands(),
+      web_login_commands(),  // "ui enable" must match before "ui".
       ui_commands(),
       doctor_commands(),
       status_commands(),
@@ -62,6 +63,7 @@ std::string_view group_description(std::string_view group) {
       {"config", "Manage configuration files for services"},
       {"backup", "Back up the swarm's state, volumes and images, and restore them"},
       {"user", "Give people and pipelines limited access"},
+      {"ui", "Open the web UI in a browser, or keep it always on"},
       {"alerts", "Send problems to a chat, a phone or a mailbox"},
       {"migrate", "Switch from Docker to Panal, and back"},
   };

@@ -15,12 +15,14 @@ static std::vector<std::string> sockets_with_full_access(const DaemonOptions& op
   return paths;
 }
 
-AccessServices::AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api)
+AccessServices::AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api,
+                               web::WebListener::OpenPort open_web_port)
     : deps_(api.deps()),
       users_(loop, objects),
       audit_(loop, options.data_root + "/audit"),
       certificates_(make_openssl_user_certificates()),
       listener_(loop, options, api),
+      web_(loop, api, objects, std::move(open_web_port)),
       read_socket_(loop, options.exec_root + "/read-api", api) {
   deps_.users = &users_;
   deps_.audit = &audit_;
@@ -39,13 +41,20 @@ void AccessServices::restore_read_socket() {
 }
 
 void AccessServices::start() {
-  deps_.problems->more_checks.emplace_back([this](DoctorReport& report) { listener_.add_problems(report); });
-  scope_.spawn(users_.watch(stop_, [this] { listener_.reconcile(); }));
+  deps_.problems->more_checks.emplace_back([this](DoctorReport& report) {
+    listener_.add_problems(report);
+    web_.add_problems(report);
+  });
+  scope_.spawn(users_.watch(stop_, [this] {
+    listener_.reconcile();
+    web_.reconcile();
+  }));
 }
 
 void AccessServices::stop() {
   stop_.cancel();
   listener_.stop();
+  web_.stop();
   read_socket_.stop();
 }
 

@@ -1,10 +1,11 @@
-// Connects users, the audit log and the socket that can only read to the daemon.
+// Connects users, their web UI, the audit log and the socket that can only read to the daemon.
 #pragma once
 #include "api/access/audit_log.h"
 #include "api/access/user_directory.h"
 #include "api/stacks/failure_recorder.h"
 #include "daemon/read_socket.h"
 #include "daemon/user_listener.h"
+#include "daemon/web/web_listener.h"
 #include "io/user_certificates.h"
 
 namespace panal {
@@ -12,7 +13,8 @@ namespace panal {
 // Must live until the process exits.
 class AccessServices {
  public:
-  AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api);
+  AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api,
+                 web::WebListener::OpenPort open_web_port);
 
   // Call it before any container can start.
   void restore_read_socket();
@@ -27,6 +29,7 @@ class AccessServices {
   stacks::DeploymentFailureRecorder deployment_failures_{deps_};
   const std::unique_ptr<UserCertificates> certificates_;
   UserListener listener_;
+  web::WebListener web_;
   ReadSocket read_socket_;
   CancelToken stop_;
   Scope scope_;

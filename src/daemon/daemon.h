@@ -36,6 +36,7 @@ struct DaemonDeps {
   std::string unpack_path;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;
+  web::WebListener::OpenPort open_web_port;
 };
 
 // Blocks the signals that Daemon handles. Must be called before any thread starts, because a signal that is

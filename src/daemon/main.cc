@@ -481,7 +481,8 @@ Result<> run(DaemonOptions options) {
       std::bind_front(reload_options, std::ref(devices), std::ref(registry), std::ref(cluster_volumes));
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
                  facts.observer, build_services.builder, swarm, api, server, recovery, projects, git,
-                 program_dir + "/panal-unpack", on_reload});
+                 program_dir + "/panal-unpack", on_reload,
+                 std::bind_front(&firewall::HostFirewall::set_web_port, &kernel.host_firewall())});
   run_and_exit(daemon, kernel);
 }
 

@@ -24,8 +24,7 @@ UserListener::UserListener(AsioLoop& loop, const DaemonOptions& options, Api& ap
         return api.handle_user(http, {request.certificate_name, request.certificate_organization});
       }) {}
 
-// Returns the addresses at which other machines may reach this one.
-static std::vector<std::string> own_addresses(const ApiDeps& deps) {
+std::vector<std::string> own_addresses(const ApiDeps& deps) {
   std::vector<std::string> addresses;
   if (deps.swarm.is_member() && !is_private_swarm_address(deps.swarm.membership().address))
     addresses.push_back(deps.swarm.membership().address);

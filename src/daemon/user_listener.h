@@ -8,6 +8,9 @@
 
 namespace panal {
 
+// Returns the addresses at which other machines may reach this one.
+std::vector<std::string> own_addresses(const ApiDeps& deps);
+
 class UserListener {
  public:
   UserListener(AsioLoop& loop, const DaemonOptions& options, Api& api);

@@ -39,6 +39,7 @@ Task<Result<>> UserDirectory::edit(std::string name, std::function<Result<>(User
 
     const ApiUser* after = edited.find(name);
     if (!after) remove_user_object(changes, name);
+    if (!after || !before) changes.remove(login::kAccountObjectPrefix + name);
     if (!after || (before && *before == *after)) return {};
     if (!before && all.users.size() >= kMaxUsers)
       return fail(Code::kConflict, "there can be at most " + std::to_string(kMaxUsers) + " users");

@@ -4,6 +4,7 @@
 #include <list>
 
 #include "api/api.h"
+#include "login/account.h"
 #include "node/object_store.h"
 #include "store/user_objects.h"
 
@@ -18,6 +19,7 @@ class UserDirectory {
   bool has_users() const { return has_user_objects(objects_.table()); }
   // Do not keep the result across a co_await.
   const UserDocument& current();
+  login::Account account_of(const ApiUser& user) const { return login::read_account(objects_.table(), user); }
   // Also fails if the users cannot be read, in which case current() has none.
   Task<Result<>> catch_up();
   // `change` receives the CA and, if it exists, the named user, whom it may add, change or remove. It is

@@ -25,6 +25,16 @@ static JsonObject user_json(ApiUser user) {
   return out;
 }
 
+// Adds what an admin may know about the user's account for the web UI.
+static JsonObject user_json_with_account(ApiDeps& deps, const ApiUser& user) {
+  JsonObject out = user_json(user);
+  const login::Account account = deps.users->account_of(user);
+  if (!account.password.digest.empty()) out["Password"] = true;
+  if (!account.totp_secret.empty()) out["TOTP"] = true;
+  if (account.invited_until > deps.loop.wall_now()) out["InvitedUntil"] = rfc3339(account.invited_until);
+  return out;
+}
+
 static Result<ApiUser*> find_user(UserDocument& document, const std::string& name) {
   const auto found = document.users.find(name);
   if (found == document.users.end()) return fail(Code::kNotFound, "user " + name + " not found");
@@ -34,7 +44,8 @@ static Result<ApiUser*> find_user(UserDocument& document, const std::string& nam
 static Task<Result<>> handle_list_users(ApiDeps& deps, Call& call) {
   CO_TRYV(co_await deps.users->catch_up());
   JsonArray out;
-  for (const auto& [name, user] : deps.users->current().users) out.push_back(user_json(user));
+  for (const auto& [name, user] : deps.users->current().users)
+    out.push_back(user_json_with_account(deps, user));
   co_return co_await call.reply_json(200, out);
 }
 
@@ -42,7 +53,7 @@ static Task<Result<>> handle_inspect_user(ApiDeps& deps, Call& call) {
   CO_TRYV(co_await deps.users->catch_up());
   const ApiUser* user = deps.users->current().find(call.arg());
   if (!user) co_return fail(Code::kNotFound, "user " + call.arg() + " not found");
-  co_return co_await call.reply_json(200, user_json(*user));
+  co_return co_await call.reply_json(200, user_json_with_account(deps, *user));
 }
 
 static Task<Result<>> handle_whoami(ApiDeps&, Call& call) {

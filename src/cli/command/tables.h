@@ -77,6 +77,7 @@ CommandTable migrate_commands();
 CommandTable backup_commands();
 CommandTable alert_commands();
 CommandTable user_commands();
+CommandTable web_login_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable status_commands();

@@ -4,12 +4,12 @@
 #include "base/text.h"
 #include "cli/ui/http/proxy.h"
 #include "cli/ui/http/request_guard.h"
-#include "cli/ui/http/websocket_exchange.h"
 #include "client/client.h"
 #include "client/config.h"
 #include "client/credentials.h"
 #include "io/stream.h"
 #include "io/ui_files.h"
+#include "web/websocket_exchange.h"
 
 namespace panal::cli {
 
@@ -59,19 +59,19 @@ static constexpr size_t kMaxLoginBodyBytes = 4096;
 
 Task<void> UiServer::handle(HttpExchange& http) {
   const HttpRequest& request = http.request();
-  for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
+  for (const auto& [name, value] : web::kSecurityHeaders) http.add_header(name, value);
   const auto error = check_request(request, deps_.port, authenticator_);
   // A script cannot see why a WebSocket handshake failed. To report an expired token, the server accepts the
   // handshake and sends the error in the close frame.
   const bool is_logged_out = error && error->code == Code::kUnauthorized;
-  if (error && !(is_logged_out && is_websocket(request))) co_return co_await reply_error(http, *error);
+  if (error && !(is_logged_out && web::is_websocket(request))) co_return co_await reply_error(http, *error);
   if (request.path == "/session") co_return co_await log_in(http);
   if (!needs_token(request)) co_return co_await send_file(http);
   // The browser sent its token as a subprotocol next to "panal", and expects the server to select one.
-  if (is_websocket(request)) http.add_header("Sec-WebSocket-Protocol", "panal");
-  if (!is_logged_out && !wants_websocket_response(request)) co_return co_await route_authenticated(http);
+  if (web::is_websocket(request)) http.add_header("Sec-WebSocket-Protocol", "panal");
+  if (!is_logged_out && !web::wants_websocket_response(request)) co_return co_await route_authenticated(http);
   // Browsers allow few HTTP connections per server, so the web UI requests streams over WebSockets.
-  WebSocketExchange socket(deps_.loop, http);
+  web::WebSocketExchange socket(deps_.loop, http);
   if (is_logged_out)
     co_await reply_error(socket, *error);
   else

@@ -81,6 +81,10 @@ void HostFirewall::set_tunnel_port(uint16_t port) {
   if (std::exchange(state_.tunnel_port, port) != port) declare();
 }
 
+void HostFirewall::set_web_port(uint16_t port) {
+  if (std::exchange(web_port_, port) != port) declare();
+}
+
 void HostFirewall::add_encrypted_port(uint16_t port) {
   if (add_once<int>(state_.encrypted_ports, port)) declare();
 }
@@ -176,6 +180,7 @@ bool HostFirewall::manages(IpVersion version) const {
 FilterSpec HostFirewall::filter_spec(IpVersion version) const {
   FilterSpec spec{
       .enabled = manages(version), .tcp_ports = tcp_ports_, .esp = !state_.encrypted_ports.empty()};
+  if (web_port_ != 0) spec.tcp_ports.insert(web_port_);
   spec.vrrp = state_.vrrp && version == IpVersion::k4;
   spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
   spec.interfaces.insert(state_.shared_bridges.begin(), state_.shared_bridges.end());

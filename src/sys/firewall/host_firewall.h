@@ -32,6 +32,8 @@ class HostFirewall {
   void set_discovery_ports(std::set<uint16_t> udp_ports);
   void set_vxlan_port(uint16_t port);
   void set_tunnel_port(uint16_t port);
+  // Opens the TCP port of the web UI, or none for 0.
+  void set_web_port(uint16_t port);
   // Opens the VXLAN port of an encrypted overlay network. ESP is accepted while there is any such port.
   void add_encrypted_port(uint16_t port);
   void remove_encrypted_port(uint16_t port);
@@ -74,6 +76,7 @@ class HostFirewall {
   FirewallOptions options_;
   FirewallState state_, saved_;
   std::set<uint16_t> tcp_ports_, discovery_ports_;  // not stored: nothing listens on them without the daemon
+  uint16_t web_port_ = 0;                           // not stored either
   std::set<IpVersion> forwarding_required_, forwarding_checked_;
   std::map<IpVersion, std::shared_ptr<AsyncFd>> forwarding_watches_;
   Firewalld firewalld_{loop_};

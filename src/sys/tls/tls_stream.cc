@@ -141,15 +141,22 @@ static TlsContext new_api_context() {
   return context;
 }
 
+Result<TlsContext> make_web_context(const std::string& certificate, const std::string& key) {
+  TlsContext context = new_api_context();
+  const auto leaf = openssl::read_certificate(certificate);
+  const auto secret = openssl::read_private_key(key);
+  if (!leaf || !secret || SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
+      SSL_CTX_use_PrivateKey(context.get(), secret.get()) != 1)
+    return std::unexpected(tls_error("the certificate for users"));
+  return context;
+}
+
 Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,
                                      const std::string& ca) {
-  TlsContext context = new_api_context();
+  TRY(TlsContext context, make_web_context(certificate, key));
   SSL_CTX* c = context.get();
-  const auto leaf = openssl::read_certificate(certificate), root = openssl::read_certificate(ca);
-  const auto secret = openssl::read_private_key(key);
-  if (!leaf || !root || !secret || SSL_CTX_use_certificate(c, leaf.get()) != 1 ||
-      SSL_CTX_use_PrivateKey(c, secret.get()) != 1 ||
-      X509_STORE_add_cert(SSL_CTX_get_cert_store(c), root.get()) != 1)
+  const auto root = openssl::read_certificate(ca);
+  if (!root || X509_STORE_add_cert(SSL_CTX_get_cert_store(c), root.get()) != 1)
     return std::unexpected(tls_error("the certificate for users"));
   // The API checks the expiry with each request, and can name it in its response.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_NO_CHECK_TIME);

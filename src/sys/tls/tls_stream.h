@@ -29,6 +29,8 @@ Result<TlsContext> make_api_context(const std::string& certificate_file, const s
 // Like make_api_context(), but from PEM text. It accepts a client's certificate that has expired.
 Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,
                                      const std::string& ca);
+// Like make_api_context() without a CA, but from PEM text.
+Result<TlsContext> make_web_context(const std::string& certificate, const std::string& key);
 
 // Creates a context for external servers, with TLS 1.2 and later. The optional `ca_file` is trusted in
 // addition to the system's CAs. The error messages are those of Docker's clients.

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "web/request_guard.h"
 
 namespace panal::cli {
 
@@ -13,14 +14,6 @@ static std::string random_bytes(size_t count) {
   std::string out(count, '\0');
   CHECK(::getrandom(out.data(), count, 0) == static_cast<ssize_t>(count));
   return out;
-}
-
-bool secrets_match(std::string_view secret, std::string_view given) {
-  if (secret.empty() || secret.size() != given.size()) return false;
-  unsigned char difference = 0;
-  for (size_t i = 0; i < secret.size(); ++i)
-    difference = static_cast<unsigned char>(difference | (secret[i] ^ given[i]));
-  return difference == 0;
 }
 
 static constexpr std::string_view kKeyAlphabet = "23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
@@ -53,7 +46,7 @@ std::string Authenticator::new_token() {
 std::optional<std::string> Authenticator::log_in_with_code(std::string_view typed) {
   std::string normalized = upper(typed);
   std::erase_if(normalized, [](char c) { return c == ' ' || c == '-'; });
-  if (secrets_match(code_, normalized)) {
+  if (web::secrets_match(code_, normalized)) {
     code_.clear();
     return new_token();
   }
@@ -62,14 +55,14 @@ std::optional<std::string> Authenticator::log_in_with_code(std::string_view type
 }
 
 std::optional<std::string> Authenticator::log_in_with_key(std::string_view key) {
-  if (!secrets_match(key_, key)) return std::nullopt;
+  if (!web::secrets_match(key_, key)) return std::nullopt;
   key_.clear();
   return new_token();
 }
 
 bool Authenticator::is_valid_token(std::string_view token) const {
   return std::ranges::any_of(tokens_,
-                             [&](const std::string& issued) { return secrets_match(issued, token); });
+                             [&](const std::string& issued) { return web::secrets_match(issued, token); });
 }
 
 }  // namespace panal::cli

@@ -11,8 +11,6 @@ namespace panal::cli {
 // Returns random letters and digits with 5 bits of entropy each. The alphabet has no look-alike characters.
 std::string random_typable_key(size_t length);
 bool is_typable_key(std::string_view text, size_t length);
-// Compares in constant time. An empty secret never matches.
-bool secrets_match(std::string_view secret, std::string_view given);
 
 class Authenticator {
  public:

@@ -1,16 +1,13 @@
 #include "cli/ui/http/proxy.h"
 
-#include <algorithm>
-#include <array>
-
 #include "base/json.h"
 #include "base/text.h"
-#include "cli/ui/http/request_guard.h"
 #include "cli/ui/http/response_head.h"
-#include "cli/ui/http/websocket_exchange.h"
 #include "io/request_head.h"
 #include "sys/http/parser.h"
 #include "sys/loop/async_fd.h"
+#include "web/request_guard.h"
+#include "web/websocket_exchange.h"
 
 namespace panal::cli {
 
@@ -34,10 +31,7 @@ std::string daemon_target(const HttpRequest& request, std::string_view prefix) {
 
 // Whether a header is meant for the UI server or is specific to the client's connection.
 static bool is_dropped_header(const std::string& header) {
-  constexpr std::array<std::string_view, 9> kDropped = {
-      "connection",    "cookie",         "expect", "host", "origin", "referer", "sec-websocket-protocol",
-      "x-panal-login", "x-panal-session"};
-  return std::ranges::find(kDropped, header) != kDropped.end();
+  return header == "connection" || header == "host" || web::is_private_header(header);
 }
 
 // Returns the head of the request to the daemon. Unless `upgrades` is set, it omits the upgrade and WebSocket
@@ -46,19 +40,17 @@ static std::string daemon_request_head(const HttpRequest& request, const std::st
                                        const client::Headers& extra_headers, bool upgrades) {
   RequestHead head(request.method, target);
   head.add("Host", "panal");
-  for (const auto& [name, value] : request.headers) {
-    const bool is_upgrade_header = name == "upgrade" || name.starts_with("sec-websocket-");
-    if (!is_dropped_header(name) && (upgrades || !is_upgrade_header)) head.add(name, value);
-  }
+  for (const auto& [name, value] : request.headers)
+    if (!is_dropped_header(name) && (upgrades || !web::is_upgrade_header(name))) head.add(name, value);
   for (const auto& [name, value] : extra_headers) head.add(name, value);
   return head.add("Connection", upgrades ? "Upgrade" : "close").text();
 }
 
 static std::string extra_response_headers(const HttpRequest& request) {
   std::string out;
-  for (const auto& [name, value] : kSecurityHeaders) out += std::string(name) + ": " + value + "\r\n";
+  for (const auto& [name, value] : web::kSecurityHeaders) out += std::string(name) + ": " + value + "\r\n";
   // The browser sent its token as a subprotocol next to "panal", and expects the server to select one.
-  if (is_websocket(request)) out += "Sec-WebSocket-Protocol: panal\r\n";
+  if (web::is_websocket(request)) out += "Sec-WebSocket-Protocol: panal\r\n";
   return out;
 }
 
@@ -225,13 +217,13 @@ Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, client::Address dae
   const HttpRequest& request = http.request();
   // There are two cases. If the browser wants an ordinary response over a WebSocket, `http` wraps it in
   // frames, and the daemon sees a plain request. Everything else, including real upgrades, is tunneled.
-  if (wants_websocket_response(request))
+  if (web::wants_websocket_response(request))
     co_return co_await copy_response(http, stream,
                                      daemon_request_head(request, target, extra_headers, /*upgrades=*/false));
   const bool upgrades = request.headers.contains("upgrade");
   const std::string head = daemon_request_head(request, target, extra_headers, upgrades);
   const std::string response_headers = extra_response_headers(request);
-  const auto close_mode = is_websocket(request) ? Tunnel::CloseMode::kFull : Tunnel::CloseMode::kHalf;
+  const auto close_mode = web::is_websocket(request) ? Tunnel::CloseMode::kFull : Tunnel::CloseMode::kHalf;
   Tunnel tunnel(loop, *http.take_connection(), stream, close_mode, upgrades);
   const std::function<Task<void>(Error)> on_error = [&http, host](Error error) -> Task<void> {
     co_await http.reply(503, error_body("the daemon at " + host + " " + error.message));

@@ -24,7 +24,7 @@ static ViewerRequest match_viewer_route(const HttpRequest& request) {
   if (std::ranges::find(kViewerFiles, name) != kViewerFiles.end()) return {.file = name};
   // The query is dropped, so that viewers cannot make all nodes probe each other.
   if (request.path == "/engine/panal/status") return {.target = "/panal/status", .needs_filter = true};
-  if (!is_websocket(request)) return {};
+  if (!web::is_websocket(request)) return {};
   // /panal/changes streams the cluster state, which contains private text such as labels. /panal/figures
   // streams the resource usage of tasks.
   if (request.path == "/engine/panal/changes") return {.target = "/panal/changes", .needs_filter = true};
@@ -38,7 +38,7 @@ Result<ViewerRequest> authorize_viewer(const HttpRequest& request, const ViewerA
       request.method == "GET" && !request.has_body ? match_viewer_route(request) : ViewerRequest{};
   if (allowed.file.empty() && allowed.target.empty()) return fail(Code::kForbidden, "this view is read-only");
   // Static files need no key: it is in the URL's fragment, which only the loaded script can send.
-  if (allowed.file.empty() && !secrets_match(access.key, session_token(request)))
+  if (allowed.file.empty() && !web::secrets_match(access.key, web::session_token(request)))
     return fail(Code::kUnauthorized,
                 "the key is missing or wrong: open the complete URL that panal ui --show printed");
   return allowed;

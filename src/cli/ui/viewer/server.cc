@@ -16,9 +16,9 @@
 #include "cli/ui/http/listen.h"
 #include "cli/ui/http/proxy.h"
 #include "cli/ui/http/request_guard.h"
-#include "cli/ui/http/websocket_exchange.h"
 #include "cli/ui/viewer/filter.h"
 #include "io/ui_files.h"
+#include "web/websocket_exchange.h"
 
 namespace panal::cli {
 
@@ -109,17 +109,18 @@ Task<void> ViewerServer::send_file(HttpExchange& http, const std::string& name) 
 
 Task<void> ViewerServer::handle(HttpExchange& http) {
   const HttpRequest& request = http.request();
-  for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
+  for (const auto& [name, value] : web::kSecurityHeaders) http.add_header(name, value);
   const auto allowed = authorize_viewer(request, access_);
   // A script cannot see why a WebSocket handshake failed. To report a wrong key, the server accepts the
   // handshake and sends the error in the close frame.
-  const bool lacks_key = !allowed && allowed.error().code == Code::kUnauthorized && is_websocket(request);
+  const bool lacks_key =
+      !allowed && allowed.error().code == Code::kUnauthorized && web::is_websocket(request);
   if (!allowed && !lacks_key) co_return co_await reply_error(http, allowed.error());
   if (allowed && !allowed->file.empty()) co_return co_await send_file(http, allowed->file);
-  if (!is_websocket(request)) co_return co_await stream(http, *allowed);
+  if (!web::is_websocket(request)) co_return co_await stream(http, *allowed);
   // A WebSocket sends the key as a subprotocol next to "panal".
   http.add_header("Sec-WebSocket-Protocol", "panal");
-  WebSocketExchange socket(loop_, http);
+  web::WebSocketExchange socket(loop_, http);
   if (lacks_key)
     co_await reply_error(socket, allowed.error());
   else

@@ -1,9 +1,9 @@
-#include "cli/ui/http/websocket_exchange.h"
+#include "web/websocket_exchange.h"
 
 #include "base/json.h"
-#include "cli/ui/http/request_guard.h"
+#include "web/request_guard.h"
 
-namespace panal::cli {
+namespace panal::web {
 
 static constexpr int kCloseOpcode = 8;
 static constexpr Duration kCloseHandshakeTimeout = 2s;
@@ -13,19 +13,17 @@ bool wants_websocket_response(const HttpRequest& request) {
   return is_websocket(request) && !request.path.ends_with("/ws") && !request.path.ends_with("/terminal");
 }
 
-// Accepts the WebSocket handshake, and starts to read so that a close by the browser is noticed.
 Task<Result<>> WebSocketExchange::open() {
   CO_TRY(transport_, co_await accept_websocket(inner_));
   socket_ = std::make_unique<WebSocketStream>(*transport_);
-  scope_.spawn(discard_input());
   co_return Result<>{};
 }
 
 // Discards the browser's messages. When the browser closes the socket, the response is cancelled.
-Task<void> WebSocketExchange::discard_input() {
+Task<void> WebSocketExchange::discard_input(Stream& input) {
   std::string chunk(4096, '\0');
   for (;;) {
-    const auto n = co_await socket_->read(chunk);
+    const auto n = co_await input.read(chunk);
     if (!n || *n == 0) break;
   }
   closed_ = true;
@@ -63,8 +61,11 @@ static std::string close_frame(int status, const std::string& body) {
 }
 
 Task<void> WebSocketExchange::reply(int status, std::string body, std::string) {
+  if (has_started()) co_return;
   // If the WebSocket handshake fails, the client gets a plain HTTP error.
   if (!co_await open()) co_return co_await inner_.reply(400, "");
+  // A client that is refused may be anyone, so its frames are not even buffered.
+  scope_.spawn(discard_input(status < 400 ? *socket_ : *transport_));
   // These are the last writes, and they fail only if the browser has disconnected.
   if (status < 400) {
     (void)co_await write(body);
@@ -75,24 +76,28 @@ Task<void> WebSocketExchange::reply(int status, std::string body, std::string) {
   (void)co_await transport_->write(close_frame(status, body));
 }
 
-Task<Result<>> WebSocketExchange::begin_chunked(int, std::string) { return open(); }
+Task<Result<>> WebSocketExchange::begin_chunked(int, std::string) {
+  CO_TRYV(co_await open());
+  scope_.spawn(discard_input(*socket_));
+  co_return Result<>{};
+}
 
 Task<Result<>> WebSocketExchange::write(std::string_view data) {
   if (data.empty()) co_return Result<>{};
-  if (closed_) co_return fail(Code::kCancelled, "the client disconnected");
+  if (closed_ || !socket_) co_return fail(Code::kCancelled, "the client disconnected");
   co_return co_await socket_->write(data);
 }
 
 Task<Result<>> WebSocketExchange::end_chunked() {
-  if (!std::exchange(ended_, true) && !closed_) co_await socket_->send_close();
+  if (!std::exchange(ended_, true) && !closed_ && socket_) co_await socket_->send_close();
   co_return Result<>{};
 }
 
-Task<Result<panal::Stream*>> WebSocketExchange::hijack(std::string) {
+Task<Result<Stream*>> WebSocketExchange::hijack(std::string) {
   co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
-Task<Result<panal::Stream*>> WebSocketExchange::upgrade(std::string) {
+Task<Result<Stream*>> WebSocketExchange::upgrade(std::string) {
   co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }
 
-}  // namespace panal::cli
+}  // namespace panal::web

@@ -8,7 +8,7 @@
 #include "io/stream.h"
 #include "io/websocket.h"
 
-namespace panal::cli {
+namespace panal::web {
 
 // Whether the client wants an ordinary response wrapped in a WebSocket. Attach and terminal endpoints
 // implement the protocol themselves.
@@ -29,24 +29,25 @@ class WebSocketExchange final : public HttpExchange {
   Task<Result<>> begin_chunked(int status, std::string content_type) override;
   Task<Result<>> write(std::string_view data) override;
   Task<Result<>> end_chunked() override;
-  Task<Result<panal::Stream*>> hijack(std::string content_type) override;
-  Task<Result<panal::Stream*>> upgrade(std::string protocol) override;
-  panal::Stream* take_connection() override { return inner_.take_connection(); }
-  bool has_started() const override { return socket_ != nullptr; }
+  Task<Result<Stream*>> hijack(std::string content_type) override;
+  Task<Result<Stream*>> upgrade(std::string protocol) override;
+  Stream* take_connection() override { return inner_.take_connection(); }
+  bool has_started() const override { return inner_.has_started(); }
   void on_close(std::function<void()> fn) override { on_close_ = std::move(fn); }
   bool is_closed() const override { return closed_; }
+  void abort() override { inner_.abort(); }
 
  private:
   Task<Result<>> open();
-  Task<void> discard_input();
+  Task<void> discard_input(Stream& input);
 
   Loop& loop_;
   HttpExchange& inner_;
-  panal::Stream* transport_ = nullptr;
+  Stream* transport_ = nullptr;
   std::unique_ptr<WebSocketStream> socket_;
   std::function<void()> on_close_;
   bool closed_ = false, ended_ = false;
   Scope scope_;
 };
 
-}  // namespace panal::cli
+}  // namespace panal::web
