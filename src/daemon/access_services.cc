@@ -16,13 +16,13 @@ static std::vector<std::string> sockets_with_full_access(const DaemonOptions& op
 }
 
 AccessServices::AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api,
-                               web::WebListener::OpenPort open_web_port)
+                               IngressCertificates& ingress, web::WebListener::OpenPort open_web_port)
     : deps_(api.deps()),
       users_(loop, objects),
       audit_(loop, options.data_root + "/audit"),
       certificates_(make_openssl_user_certificates()),
       listener_(loop, options, api),
-      web_(loop, api, objects, std::move(open_web_port)),
+      web_({loop, api, objects, ingress, std::move(open_web_port), [this] { return own_addresses(deps_); }}),
       read_socket_(loop, options.exec_root + "/read-api", api) {
   deps_.users = &users_;
   deps_.audit = &audit_;

@@ -14,7 +14,7 @@ namespace panal {
 class AccessServices {
  public:
   AccessServices(AsioLoop& loop, const DaemonOptions& options, ObjectStore& objects, Api& api,
-                 web::WebListener::OpenPort open_web_port);
+                 IngressCertificates& ingress, web::WebListener::OpenPort open_web_port);
 
   // Call it before any container can start.
   void restore_read_socket();

@@ -72,7 +72,8 @@ Daemon::Daemon(DaemonDeps deps)
       monitoring_(deps_.loop, deps_.options, deps_.api.deps()),
       web_crypto_(make_openssl_web_crypto()),
       certificates_(certificate_deps(deps_, *web_crypto_)),
-      access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api, deps_.open_web_port) {
+      access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api, certificates_,
+              deps_.open_web_port) {
   add_ingress_settings_routes(deps_.api, certificates_);
 }
 

@@ -175,6 +175,7 @@ void AssignmentCache::rebuild(const Store& store) {
   add_table(Kind::kConfig, store.configs);
   add_table(Kind::kVolume, store.volumes);
   add_table(Kind::kCertificate, store.certificates);
+  add_table(Kind::kObject, store.objects);
   update_address_candidates(store, {});
   compact();
 }

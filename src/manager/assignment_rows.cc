@@ -6,6 +6,7 @@
 #include "network/overlay_options.h"
 #include "store/rules.h"
 #include "swarm/assignments_json.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
 #include "swarm/mesh_service.h"
@@ -190,6 +191,8 @@ static void add_http_row(const Store& store, Kind kind, const std::string& id, R
     if (const Node* node = store.node(task->node_id); is_serving(*task, node))
       add(http_ingress_row(
           HostTask{id, task->service_id, task->node_id, data_address(*node), task->status.exposed_port}));
+  if (kind == Kind::kObject && id == ReservedHost::kObjectId)
+    if (auto source = reserved_host_source(store.object_table())) add(http_ingress_row(std::move(*source)));
   if (kind == Kind::kCertificate && store.certificates.contains(id))
     if (const auto served = as_served(store.certificates.at(id), store.issuer()))
       add(http_ingress_row(*served));

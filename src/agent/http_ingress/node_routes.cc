@@ -5,6 +5,7 @@
 #include "model/traefik_facts.h"
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/http_ingress/route_digests.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
@@ -19,6 +20,13 @@ bool NodeRoutes::set_tables(const RouteTables& tables) {
   if (!swarm_.table && !table && swarm_certificates().empty()) return false;
   swarm_ = {table, table ? collect_task_endpoints(tables, table->sources) : RouteEndpoints{}};
   if (table) local_store_.adopt_swarm_settings(table->settings);
+  is_stale_ = true;
+  return true;
+}
+
+bool NodeRoutes::set_reserved_host(std::optional<RouteSource> source) {
+  if (source == reserved_host_) return false;
+  reserved_host_ = std::move(source);
   is_stale_ = true;
   return true;
 }
@@ -61,6 +69,7 @@ IngressSettings NodeRoutes::label_settings() const {
 void NodeRoutes::update() {
   if (!std::exchange(is_stale_, false)) return;
   ContainerRoutes local = collect_container_routes(containers_, images_, networks_, local_store_.settings());
+  if (reserved_host_) local.sources.push_back(*reserved_host_);
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   wanted_source_ids_ = local.wanted_sources;
@@ -164,6 +173,14 @@ void NodeRoutes::update_certificates() {
   if (swarm_.table) local_store_.keep_swarm_wildcards(std::move(shared));
   local_store_.set_requests(std::move(requests));
   std::ranges::move(local_store_.served(), std::back_inserter(certificates_));
+
+  if (const auto source = std::ranges::find(sources_, kWebUiSource, &RouteSource::id);
+      source != sources_.end()) {
+    ServedCertificate placeholder = reserved_host_certificate(*source);
+    std::erase_if(certificates_,
+                  [&](const ServedCertificate& other) { return other.host == placeholder.host; });
+    certificates_.push_back(std::move(placeholder));
+  }
 }
 
 // A stopped container gives up its hosts to a running one, so it causes no conflict.
@@ -183,6 +200,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   ContainerRoutes local = collect_container_routes(containers_, images_, networks_, settings);
   for (RouteSource& other : local.sources)
     if (other.id != source.id && local.running_sources.contains(other.id)) others.push_back(std::move(other));
+  if (reserved_host_) others.push_back(*reserved_host_);
   return check_routes(source, others, label_settings());
 }
 

@@ -1,6 +1,7 @@
 #include "api/login/accounts.h"
 
 #include "api/access/user_directory.h"
+#include "swarm/http_ingress/reserved_host.h"
 
 namespace panal::login {
 
@@ -82,14 +83,22 @@ Task<Result<>> Accounts::renew_certificate(std::set<std::string> addresses) {
   });
 }
 
-Task<Result<>> Accounts::enable(uint16_t port, std::set<std::string> addresses) {
-  CO_TRYV(co_await objects_.catch_up());
+Task<Result<>> Accounts::enable(EnableOptions options) {
   co_return co_await objects_.edit_all([&](ObjectEdit& objects) -> Result<> {
     WebSettings settings = objects.get<WebSettings>().value_or(WebSettings{});
     settings.is_enabled = true;
-    if (port != 0) settings.port = port;
-    TRYV(renew_if_due(settings, addresses));
+    settings.port = options.port;
+    settings.host = options.host;
+    TRYV(renew_if_due(settings, options.addresses));
     objects.put(settings);
+    if (options.host.empty()) {
+      objects.remove(ReservedHost::kObjectId);
+      return {};
+    }
+    const WallTime now = deps_.loop.wall_now();
+    TRY(const KeyPair placeholder, crypto_.create_certificate({}, now, now + kWebCertificateLifetime));
+    objects.put(ReservedHost{options.host, options.port, options.acme_thumbprint,
+                             placeholder.certificate + placeholder.key, now});
     return {};
   });
 }
@@ -101,6 +110,7 @@ Task<Result<>> Accounts::disable() {
     WebSettings settings = objects.get<WebSettings>().value_or(WebSettings{});
     settings.is_enabled = false;
     objects.put(settings);
+    objects.remove(ReservedHost::kObjectId);
     for (const std::string& id : objects.ids_with_prefix(kAccountObjectPrefix)) {
       auto account = decode_stored_object<Account>(*objects.find(id));
       if (!account) continue;

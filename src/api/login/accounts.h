@@ -34,12 +34,16 @@ class Accounts {
   Task<Result<>> end_login(std::string user, std::string id);
 
   Result<WebSettings> settings() const { return objects_.get<WebSettings>(); }
-  // Keeps the port if it is 0, and the certificate unless that is about to expire. Settings that cannot be
-  // read are replaced.
-  Task<Result<>> enable(uint16_t port, std::set<std::string> addresses);
+  struct EnableOptions {
+    uint16_t port = 0;
+    std::string host, acme_thumbprint;  // empty without a name
+    std::set<std::string> addresses;
+  };
+  // Keeps the certificate unless it is about to expire. Settings that cannot be read are replaced.
+  Task<Result<>> enable(EnableOptions options);
   bool is_renewal_due(const WebSettings& settings) const;
   Task<Result<>> renew_certificate(std::set<std::string> addresses);
-  // Also ends all logins and invitations.
+  // Also ends all logins and invitations, and frees the host name for routes.
   Task<Result<>> disable();
 
  private:

@@ -3,31 +3,37 @@
 #include "api/access/user_directory.h"
 #include "api/body.h"
 #include "base/host_port.h"
+#include "swarm/http_ingress/values.h"
 
 namespace panal::login {
 namespace {
 
 struct AdminContext {
   Accounts& accounts;
-  std::function<WebEndpoint()> open_endpoint;
+  WebEndpoint& endpoint;
 };
 
+// What is absent stays as it is.
 struct EnableRequest {
   std::optional<int64_t> port;
+  std::optional<std::string> host;
 };
 template <class A>
 void fields(A& a, EnableRequest& request) {
   a("Port", request.port);
-  a.reject("Host");
+  a("Host", request.host);
 }
 
 Result<JsonObject> describe_web(const AdminContext& context) {
   TRY(const WebSettings settings, context.accounts.settings());
-  const WebEndpoint endpoint = context.open_endpoint();
-  JsonObject out{{"Enabled", settings.is_enabled}, {"Port", settings.port}};
+  const WebEndpoint::State endpoint = context.endpoint.open();
+  JsonObject out{{"Enabled", settings.is_enabled}, {"Port", settings.port}, {"Host", settings.host}};
   if (!settings.is_enabled) return out;
-  const std::string host = endpoint.addresses.empty() ? "localhost" : endpoint.addresses.front();
-  out["URL"] = "https://" + HostPort{host, settings.port}.text();
+  const bool is_trusted = endpoint.trusted_until != WallTime{};
+  const std::string address = endpoint.addresses.empty() ? "localhost" : endpoint.addresses.front();
+  out["URL"] = "https://" + HostPort{is_trusted ? settings.host : address, settings.port}.text();
+  if (is_trusted) out["TrustedUntil"] = rfc3339(endpoint.trusted_until);
+  if (!endpoint.certificate_error.empty()) out["CertificateError"] = endpoint.certificate_error;
   out["Fingerprint"] = context.accounts.crypto().fingerprint(settings.certificate);
   if (!endpoint.error.empty()) out["Warning"] = endpoint.error;
   return out;
@@ -39,13 +45,26 @@ Task<Result<>> handle_inspect_web(const AdminContext& context, ApiDeps& deps, Ca
   co_return co_await call.reply_json(200, state);
 }
 
+Result<std::string> parse_web_host(const std::string& text) {
+  auto host = parse_route_host(text);
+  if (host && host->contains('.') && !host->starts_with('*') && !is_address_host(*host)) return host;
+  return fail(Code::kInvalid, "the host must be one DNS name, such as panal.example.org");
+}
+
 Task<Result<>> handle_enable_web(const AdminContext& context, ApiDeps& deps, Call& call) {
   CO_TRY(const auto request, co_await read_body_as<EnableRequest>(call));
   if (request.port && (*request.port < 1 || *request.port > 65535))
     co_return fail(Code::kInvalid, "the port must be from 1 to 65535");
-  const std::vector<std::string> addresses = context.open_endpoint().addresses;
-  CO_TRYV(co_await context.accounts.enable(static_cast<uint16_t>(request.port.value_or(0)),
-                                           {addresses.begin(), addresses.end()}));
+  CO_TRYV(co_await deps.users->catch_up());
+  const WebSettings before = context.accounts.settings().value_or(WebSettings{});
+  const std::vector<std::string> addresses = context.endpoint.open().addresses;
+  Accounts::EnableOptions options{.port = static_cast<uint16_t>(request.port.value_or(before.port)),
+                                  .addresses = {addresses.begin(), addresses.end()}};
+  if (const std::string host = request.host.value_or(before.host); !host.empty()) {
+    CO_TRY(options.host, parse_web_host(host));
+    CO_TRY(options.acme_thumbprint, co_await context.endpoint.prepare_host(options.host));
+  }
+  CO_TRYV(co_await context.accounts.enable(std::move(options)));
   co_return co_await handle_inspect_web(context, deps, call);
 }
 
@@ -109,8 +128,8 @@ Task<Result<>> handle_end_logins(const AdminContext& context, ApiDeps&, Call& ca
 
 }  // namespace
 
-void add_admin_routes(Api& api, Accounts& accounts, std::function<WebEndpoint()> open_endpoint) {
-  const AdminContext context{accounts, std::move(open_endpoint)};
+void add_admin_routes(Api& api, Accounts& accounts, WebEndpoint& endpoint) {
+  const AdminContext context{accounts, endpoint};
   const auto route = [&](const char* method, const char* pattern, auto handler) {
     api.route(method, pattern, Access::kAdmin, std::bind_front(handler, context));
   };

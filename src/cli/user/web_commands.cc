@@ -1,6 +1,8 @@
 // Implements the commands for the web UI that the daemon serves: its switch, invitations and logins.
 #include <fmt/core.h>
 
+#include <thread>
+
 #include "base/text.h"
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
@@ -12,6 +14,7 @@ namespace panal::cli {
 namespace {
 
 constexpr const char* kFirstAdmin = "admin";
+constexpr Duration kWebCertificateWait = 3min, kWebCertificatePollInterval = 500ms;
 
 Result<Json> require_web_login(Result<Json> response) {
   if (response || !response.error().is(client::kUnknownRoute)) return response;
@@ -20,6 +23,23 @@ Result<Json> require_web_login(Result<Json> response) {
 
 std::string local_minute(const Json& object, std::string_view key) {
   return format_local_time(parse_rfc3339(string_at(object, {key})).value_or(WallTime{}), "%Y-%m-%d %H:%M");
+}
+
+bool has_trusted_certificate(const Json& state) { return find_at(state, {"TrustedUntil"}) != nullptr; }
+
+bool awaits_certificate(const Json& state) {
+  return bool_at(state, {"Enabled"}) && !string_at(state, {"Host"}).empty() &&
+         !has_trusted_certificate(state) && !find_at(state, {"CertificateError"});
+}
+
+Result<> check_web_certificate(const Json& state) {
+  const std::string host = string_at(state, {"Host"});
+  if (awaits_certificate(state))
+    return fail(Code::kUnavailable, host + " has no certificate yet: see \"panal doctor\"");
+  if (const std::string error = string_at(state, {"CertificateError"}); !error.empty())
+    return fail(Code::kUnavailable,
+                "failed to order the certificate of " + host + ", and will retry: " + error);
+  return {};
 }
 
 // Fails if the web UI is on, but this node cannot serve it.
@@ -31,6 +51,10 @@ Result<> print_web_state(const Json& state) {
   if (const std::string warning = string_at(state, {"Warning"}); !warning.empty())
     return fail(Code::kUnavailable, warning + "; free the port, or run \"panal ui enable --port PORT\"");
   print_escaped_line("The web UI is on at " + string_at(state, {"URL"}));
+  if (has_trusted_certificate(state)) {
+    print_escaped_line("Its certificate is valid until " + local_minute(state, "TrustedUntil") + ".");
+    return {};
+  }
   print_escaped_line(
       "Its certificate is self-signed. When the browser warns, compare this SHA-256 fingerprint:");
   print_escaped_line("  " + string_at(state, {"Fingerprint"}));
@@ -69,9 +93,17 @@ Result<> invite_first_admin(Session& session) {
 Result<int> enable_web_ui(Session& session) {
   JsonObject request;
   if (session.args.has("port")) request["Port"] = session.args.get_int("port");
-  TRY(const Json state, require_web_login(session.client.post("/panal/web/enable", request)));
+  if (session.args.has("host")) request["Host"] = session.args.get("host");
+  TRY(Json state, require_web_login(session.client.post("/panal/web/enable", request)));
+  if (awaits_certificate(state)) print_error("Ordering a certificate...");
+  for (Duration waited{}; awaits_certificate(state) && waited < kWebCertificateWait;
+       waited += kWebCertificatePollInterval) {
+    std::this_thread::sleep_for(kWebCertificatePollInterval);
+    TRY(state, session.client.get("/panal/web"));
+  }
   TRYV(print_web_state(state));
   TRYV(invite_first_admin(session));
+  TRYV(check_web_certificate(state));
   return 0;
 }
 
@@ -84,6 +116,7 @@ Result<int> disable_web_ui(Session& session) {
 Result<int> show_web_ui(Session& session) {
   TRY(const Json state, require_web_login(session.client.get("/panal/web")));
   TRYV(print_web_state(state));
+  TRYV(check_web_certificate(state));
   return 0;
 }
 
@@ -137,6 +170,8 @@ Result<int> log_out_user(Session& session) {
 }
 
 constexpr Flag kWebEnableFlags[] = {
+    {"host", 0, FlagType::kString,
+     "DNS name that gets a certificate through ACME, or \"\" for none (default: the previous one)"},
     {"port", 0, FlagType::kUint, "HTTPS port on every manager (default: the previous one, or 7263)"}};
 constexpr Flag kLoginListFlags[] = {
     {"format", 0, FlagType::kString, "Format the output with \"table\", \"json\" or a Go template"},

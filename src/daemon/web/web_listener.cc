@@ -2,35 +2,77 @@
 
 #include <fmt/core.h>
 
+#include "agent/http_ingress/node_ingress.h"
+#include "api/http_ingress/report.h"
 #include "base/log.h"
-#include "daemon/user_listener.h"
 #include "sys/tls/openssl_login_crypto.h"
 
 namespace panal::web {
 
 static constexpr Duration kRenewalRetryDelay = 1h;
 
-WebListener::WebListener(AsioLoop& loop, Api& api, ObjectStore& objects, OpenPort open_port)
-    : deps_(api.deps()),
-      objects_(objects),
-      open_port_(std::move(open_port)),
+WebListener::WebListener(Deps deps)
+    : deps_(std::move(deps)),
+      api_(deps_.api.deps()),
       crypto_(make_openssl_login_crypto()),
-      accounts_(deps_, objects, *crypto_),
-      handler_(deps_, accounts_, std::bind_front(&Api::handle_user, &api)),
-      server_(loop, std::bind_front(&WebHandler::handle, &handler_)) {
-  login::add_admin_routes(api, accounts_, [this] {
-    reconcile();
-    return login::WebEndpoint{own_addresses(deps_), error_};
-  });
+      accounts_(api_, deps_.objects, *crypto_),
+      host_certificate_(deps_.objects, deps_.ingress),
+      router_(api_, accounts_, std::bind_front(&Api::handle_user, &deps_.api)),
+      server_(deps_.loop, std::bind_front(&WebRouter::handle, &router_)) {
+  login::add_admin_routes(deps_.api, accounts_, *this);
+}
+
+login::WebEndpoint::State WebListener::open() {
+  reconcile();
+  const AcmeState acme = host_certificate_.state();
+  const bool is_valid = deps_.loop.wall_now() < acme.certificate.not_after;
+  return {.addresses = deps_.own_addresses(),
+          .error = error_,
+          .trusted_until = is_valid ? acme.certificate.not_after : WallTime{},
+          .certificate_error = acme.error_cause == CertificateFailure::kNoProxy ? "" : acme.error};
+}
+
+Task<Result<std::string>> WebListener::prepare_host(std::string host) {
+  CO_TRY(const IngressSettings settings, co_await deps_.ingress.settings());
+  if (!settings.acme.is_enabled())
+    co_return fail(Code::kConflict, "a host name needs ACME: set it up with \"panal ingress acme\" first");
+  const auto conflict = [&host](const std::string& owner) {
+    return fail(Code::kConflict, fmt::format("{} covers {}, and workers get its key: choose a name that no "
+                                             "route or wildcard covers",
+                                             owner, host));
+  };
+  const IngressReport report = co_await collect_ingress_report(api_);
+  for (const RouteReport& route : report.routes)
+    if (covers_reserved_host(route.host, host) && route.label != kReservedHostLabel)
+      co_return conflict("a route of " + route.service);
+  const auto covers = [&host](const std::string& name) { return covers_reserved_host(name, host); };
+  for (const auto& [name, stored] : deps_.ingress.current_store().hosts()) {
+    if (stored.is_routed && covers(name)) co_return conflict("the certificate " + name);
+    if (std::ranges::any_of(stored.imported_names, covers)) co_return conflict("an imported certificate");
+  }
+
+  CO_TRYV(co_await deps_.ingress.internal_roots());  // This also creates the account's key.
+  const CertificateIssuer* issuer = deps_.ingress.current_store().issuer();
+  if (!issuer) co_return fail(Code::kUnavailable, "the ACME account is not ready: try again");
+  co_return issuer->account.thumbprint;
+}
+
+Result<> WebListener::update_tls(const login::WebSettings& settings) {
+  const IssuedCertificate trusted = host_certificate_.state().certificate;
+  if (settings.certificate + trusted.chain == certificates_) return {};
+  TRY(TlsContext tls, make_web_context(settings.certificate, settings.key));
+  if (!trusted.empty()) {
+    TRY(TlsContext named, make_web_context(trusted.chain, trusted.key));
+    tls = select_by_server_name(settings.host, std::move(named), std::move(tls));
+  }
+  server_.set_tls(std::move(tls));
+  certificates_ = settings.certificate + trusted.chain;
+  return {};
 }
 
 // If a new port cannot be opened, the previous one keeps working.
 Result<> WebListener::serve(const login::WebSettings& settings) {
-  if (settings.certificate != certificate_) {
-    TRY(TlsContext tls, make_web_context(settings.certificate, settings.key));
-    server_.set_tls(std::move(tls));
-    certificate_ = settings.certificate;
-  }
+  TRYV(update_tls(settings));
   if (settings.port == port_) return {};
   Result<Fd> socket = listen_tcp("::", settings.port);
   // A host without IPv6 cannot bind "::".
@@ -38,25 +80,31 @@ Result<> WebListener::serve(const login::WebSettings& settings) {
   if (!socket) return fail(socket.error());
   server_.listen(std::move(*socket));
   port_ = settings.port;
-  open_port_(port_);
+  deps_.open_port(port_);
   log::info("serving the web UI", {{"port", port_}});
   return {};
 }
 
 void WebListener::reconcile() {
   if (is_stopped_) return;
+  host_certificate_.reconcile();
+  // In a swarm, the nodes get the name from the leader.
+  if (NodeIngress* ingress = api_.swarm.executor().ingress)
+    ingress->set_reserved_host(api_.swarm.is_member() ? std::nullopt
+                                                      : reserved_host_source(deps_.objects.table()));
+
   const auto settings = accounts_.settings();
   Result<> served;
   if (settings && settings->is_enabled) {
     served = serve(*settings);
-    handler_.abort_ended_logins();
-    if (objects_.is_leader() && accounts_.is_renewal_due(*settings) && renewal_.size() == 0)
+    router_.abort_ended_logins();
+    if (deps_.objects.is_leader() && accounts_.is_renewal_due(*settings) && renewal_.size() == 0)
       renewal_.spawn(renew_certificate());
-  } else if (!certificate_.empty()) {
+  } else if (!certificates_.empty()) {
     server_.close();
-    certificate_.clear();
+    certificates_.clear();
     port_ = 0;
-    open_port_(0);
+    deps_.open_port(0);
     log::info("stopped serving the web UI");
   }
 
@@ -67,7 +115,7 @@ void WebListener::reconcile() {
 }
 
 Task<void> WebListener::renew_certificate() {
-  const std::vector<std::string> addresses = own_addresses(deps_);
+  const std::vector<std::string> addresses = deps_.own_addresses();
   const auto renewed = co_await accounts_.renew_certificate({addresses.begin(), addresses.end()});
   if (renewed) co_return;
   log::warn("failed to renew the certificate of the web UI", {{"error", renewed.error().message}});
@@ -76,12 +124,20 @@ Task<void> WebListener::renew_certificate() {
 
 void WebListener::stop() {
   is_stopped_ = true;
+  host_certificate_.stop();
   server_.close();
 }
 
 void WebListener::add_problems(DoctorReport& report) const {
+  if (const AcmeState acme = host_certificate_.state(); !acme.error.empty())
+    report.problems.push_back(
+        {.kind = ProblemKind::kRouteCertificate,
+         .message = "The certificate of the web UI cannot be ordered: " + acme.error,
+         .fix = "Correct the cause. Panal tries again by itself, or at once with this command.",
+         .commands = {"panal ui enable"},
+         .object = "web-ui"});
   if (error_.empty()) return;
-  const std::string& node = deps_.system_info.node_name;
+  const std::string& node = api_.system_info.node_name;
   Problem problem{.kind = ProblemKind::kUserPortUnavailable,
                   .message = fmt::format("On {}, {}.", node, error_),
                   .fix = "Switch it on again, which makes a new certificate.",

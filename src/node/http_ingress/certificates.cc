@@ -58,10 +58,8 @@ IngressCertificates::IngressCertificates(Deps deps)
                      [this] { return dns_credentials_.is_unavailable(); }}),
       service_job_(deps_.loop, deps_.entropy, deps_.swarm),
       container_job_(deps_.loop, deps_.containers),
-      swarm_issuers_(acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_,
-                                dns_provider_, name_servers_}),
-      local_issuers_(acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_,
-                                dns_provider_, name_servers_}) {
+      swarm_issuers_(ordering_deps(swarm_store_, service_job_)),
+      local_issuers_(ordering_deps(deps_.local, container_job_)) {
   swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
   swarm_store_.on_role_changed = [this] { deps_.local.on_changed(); };
   swarm_store_.on_proxy_started = [this] { swarm_issuers_.ordering.wake(); };
@@ -78,6 +76,20 @@ IngressCertificates::IngressCertificates(Deps deps)
   deps_.local.on_host_written = [this](const HostCertificate* before, const HostCertificate& after) {
     for (EngineEvent& event : certificate_events(before, after)) deps_.events.publish(std::move(event));
   };
+}
+
+CertificateStore& IngressCertificates::current_store() {
+  if (deps_.swarm.manager()) return swarm_store_;
+  return deps_.local;
+}
+
+acme::DnsJob& IngressCertificates::current_dns_job() {
+  if (deps_.swarm.manager()) return service_job_;
+  return container_job_;
+}
+
+acme::Deps IngressCertificates::ordering_deps(CertificateStore& store, acme::DnsJob& job) {
+  return {deps_.loop, store, deps_.crypto, deps_.http, job, dns_provider_, name_servers_};
 }
 
 void IngressCertificates::stop() {

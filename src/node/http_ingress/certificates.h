@@ -44,6 +44,12 @@ class IngressCertificates {
   // containers.
   Task<Result<CertificateImportResult>> import_certificates(CertificateImport request);
 
+  // For a certificate that is stored elsewhere, but uses the same account. The store and the job are the
+  // swarm's on a manager, and otherwise the node's own.
+  CertificateStore& current_store();
+  acme::DnsJob& current_dns_job();
+  acme::Deps ordering_deps(CertificateStore& store, acme::DnsJob& job);
+
  private:
   // The two issuers that work on one store.
   struct Issuers {

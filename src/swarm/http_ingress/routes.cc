@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "model/traefik_label_syntax.h"
 #include "swarm/http_ingress/auth_services.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/traefik_routers.h"
 #include "swarm/http_ingress/traefik_services.h"
@@ -40,6 +41,7 @@ class RouteParser {
     return labels == traefik_labels_.end() ? nullptr : &labels->second;
   }
   std::vector<HttpRoute> parse(const RouteSource& source) const {
+    if (source.id == kWebUiSource) return reserved_host_routes(source, settings_);
     std::vector<HttpRoute> routes = parse_panal_routes(source, settings_);
     for (const auto& [name, point] : instance_.entry_points())
       if (settings_.traefik_labels && point.served && !point.served->is_further() &&
@@ -238,6 +240,8 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
   link_auth_services(by_rank, routes);
   offer_https(routes, settings);
   share_wildcards(routes, settings);
+  if (const std::string reserved = find_reserved_host(sources); !reserved.empty())
+    for (HttpRoute& route : routes) keep_off_reserved_host(route, reserved);
   settle_https_redirects(routes);
   mark_closed_matches(routes);
   return routes;
@@ -356,6 +360,10 @@ RouteReview review_routes(const RouteSource& source, std::span<const RouteSource
     else
       review.warnings.push_back(route_warning(route, settings));
   review_options(source, others, routes, review);
+  const std::string reserved = find_reserved_host(others);
+  for (HttpRoute& route : routes)
+    if (const std::string reason = keep_off_reserved_host(route, reserved); !reason.empty())
+      review.rejections.push_back({route.label, {Code::kConflict, "label " + route.label + ": " + reason}});
 
   RouteClaims claims(settings);
   std::vector<HttpRoute> neighbors;

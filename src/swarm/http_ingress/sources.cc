@@ -4,6 +4,7 @@
 
 #include "model/cluster_state.h"
 #include "store/rules.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/http_ingress/route_limits.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/traefik_instance.h"
@@ -41,7 +42,9 @@ std::set<std::string> routed_services(const Store& store) {
 }
 
 bool has_swarm_routes(const Store& store) {
-  return has_stored_sites(store.cluster.ingress) || !routed_services(store).empty();
+  const auto reserved = reserved_host_source(store.object_table());
+  return has_stored_sites(store.cluster.ingress) || !routed_services(store).empty() ||
+         (reserved && !reserved_host_routes(*reserved, store.cluster.ingress).empty());
 }
 
 bool is_on_host_network(const TaskSpec& task) {
@@ -106,6 +109,7 @@ std::vector<RouteSource> route_sources(const Store& store, const IngressSettings
   for (const std::string& id : routed_services(store, settings))
     if (auto source = route_source(store, *store.service(id), settings))
       sources.push_back(std::move(*source));
+  if (auto reserved = reserved_host_source(store.object_table())) sources.push_back(std::move(*reserved));
   return sources;
 }
 

@@ -141,14 +141,35 @@ static TlsContext new_api_context() {
   return context;
 }
 
-Result<TlsContext> make_web_context(const std::string& certificate, const std::string& key) {
+Result<TlsContext> make_web_context(const std::string& chain, const std::string& key) {
   TlsContext context = new_api_context();
-  const auto leaf = openssl::read_certificate(certificate);
+  const auto pem = openssl::memory_bio(chain);
+  const openssl::Cert leaf{PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr)};
   const auto secret = openssl::read_private_key(key);
   if (!leaf || !secret || SSL_CTX_use_certificate(context.get(), leaf.get()) != 1 ||
       SSL_CTX_use_PrivateKey(context.get(), secret.get()) != 1)
     return std::unexpected(tls_error("the certificate for users"));
+  while (const openssl::Cert issuer{PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr)})
+    SSL_CTX_add1_chain_cert(context.get(), issuer.get());
+  ERR_clear_error();
   return context;
+}
+
+TlsContext select_by_server_name(std::string host, TlsContext named, TlsContext fallback) {
+  struct Choice {
+    std::string host;
+    TlsContext named, fallback;
+  };
+  const auto choice = std::make_shared<Choice>(std::move(host), std::move(named), std::move(fallback));
+  int (*const select)(SSL*, int*, void*) = [](SSL* ssl, int*, void* argument) {
+    const auto& among = *static_cast<const Choice*>(argument);
+    const char* name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+    if (name && lower(name) == among.host) SSL_set_SSL_CTX(ssl, among.named.get());
+    return SSL_TLSEXT_ERR_OK;
+  };
+  SSL_CTX_set_tlsext_servername_callback(choice->fallback.get(), select);
+  SSL_CTX_set_tlsext_servername_arg(choice->fallback.get(), choice.get());
+  return {choice, choice->fallback.get()};
 }
 
 Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,

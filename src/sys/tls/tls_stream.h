@@ -29,8 +29,10 @@ Result<TlsContext> make_api_context(const std::string& certificate_file, const s
 // Like make_api_context(), but from PEM text. It accepts a client's certificate that has expired.
 Result<TlsContext> make_user_context(const std::string& certificate, const std::string& key,
                                      const std::string& ca);
-// Like make_api_context() without a CA, but from PEM text.
-Result<TlsContext> make_web_context(const std::string& certificate, const std::string& key);
+// Like make_api_context() without a CA, but from PEM text. The chain starts with the server's certificate.
+Result<TlsContext> make_web_context(const std::string& chain, const std::string& key);
+// Returns a context that acts as `named` for the clients that ask for `host`. It changes `fallback`.
+TlsContext select_by_server_name(std::string host, TlsContext named, TlsContext fallback);
 
 // Creates a context for external servers, with TLS 1.2 and later. The optional `ca_file` is trusted in
 // addition to the system's CAs. The error messages are those of Docker's clients.

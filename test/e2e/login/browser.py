@@ -57,8 +57,9 @@ class SecureWebSocket(WebSocket):
 
 
 class Browser:
-    def __init__(self, cluster: Cluster, node: int = 1, source: str = CLIENT, port: int = PORT) -> None:
-        self.cluster, self.node, self.source, self.port = cluster, node, source, port
+    def __init__(self, cluster: Cluster, node: int = 1, source: str = CLIENT, server_name: str | None = None) -> None:
+        self.cluster, self.node, self.source, self.server_name = cluster, node, source, server_name
+        self.port = PORT
         self.token, self.device = "", ""
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
@@ -72,7 +73,7 @@ class Browser:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             plain.bind((self.source, 0))
             plain.connect((self.cluster.address(self.node), self.port))
-            return self.tls.wrap_socket(plain)
+            return self.tls.wrap_socket(plain, server_hostname=self.server_name)
         except OSError:
             plain.close()
             raise

@@ -1,4 +1,4 @@
-#include "daemon/web/web_handler.h"
+#include "daemon/web/web_router.h"
 
 #include "daemon/web/engine_exchange.h"
 #include "io/ui_files.h"
@@ -28,7 +28,7 @@ static Task<Result<>> send_page_file(HttpExchange& http) {
   co_return Result<>{};
 }
 
-Task<void> WebHandler::handle(HttpExchange& http, std::function<void()> on_authenticated) {
+Task<void> WebRouter::handle(HttpExchange& http, std::function<void()> on_authenticated) {
   const HttpRequest& request = http.request();
   for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
   if (const auto error = check_origin(request, "https"))
@@ -63,20 +63,20 @@ Task<void> WebHandler::handle(HttpExchange& http, std::function<void()> on_authe
   open_requests_.erase(position);
 }
 
-Task<void> WebHandler::serve_engine(HttpExchange& http, const login::Identity& identity) {
+Task<void> WebRouter::serve_engine(HttpExchange& http, const login::Identity& identity) {
   EngineExchange engine(loop_, http);
   co_await handle_user_(engine, {identity.user});
   co_await engine.finish();
 }
 
-bool WebHandler::has_too_many_websockets(const std::string& user) const {
+bool WebRouter::has_too_many_websockets(const std::string& user) const {
   const auto is_counted = [&user](const OpenRequest& open) {
     return open.is_websocket && open.identity->user == user;
   };
   return static_cast<size_t>(std::ranges::count_if(open_requests_, is_counted)) >= kMaxWebSocketsPerUser;
 }
 
-void WebHandler::abort_ended_logins() {
+void WebRouter::abort_ended_logins() {
   std::map<std::string, bool> is_valid;  // by the token's digest
   for (const OpenRequest& open : open_requests_) {
     const auto [entry, is_new] = is_valid.try_emplace(open.identity->token_digest);

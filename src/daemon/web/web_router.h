@@ -7,13 +7,13 @@
 
 namespace panal::web {
 
-class WebHandler {
+class WebRouter {
  public:
   static constexpr size_t kMaxWebSocketsPerUser = 64;
 
   // This class must not know Api::handle(), which serves a request with full access.
   using HandleUser = std::function<Task<void>(HttpExchange&, Credential)>;
-  WebHandler(ApiDeps& deps, login::Accounts& accounts, HandleUser handle_user)
+  WebRouter(ApiDeps& deps, login::Accounts& accounts, HandleUser handle_user)
       : loop_(deps.loop),
         accounts_(accounts),
         sessions_(deps, accounts),
