@@ -154,7 +154,8 @@ std::string markdown_reference() {
   std::string body;
   for (const ReferenceSection& section : reference_sections()) {
     links.push_back(heading_link(section.name, section.name + " commands"));
-    body += "\n## " + capitalize(section.name) + " commands\n" + section.introduction;
+    const std::string title = section.name == "ui" ? "UI" : capitalize(section.name);
+    body += "\n## " + title + " commands\n" + section.introduction;
     const std::span<const ReferenceEntry> entries = section.entries;
     for (size_t i = 0; i < entries.size(); ++i) body += format_entry(entries[i], entries.first(i));
   }

@@ -11,14 +11,13 @@ namespace panal::web {
 
 // Every response has these headers. The web UI can only load from and connect to its own server, and other
 // origins cannot embed or read it.
-inline constexpr std::array<std::pair<const char*, const char*>, 6> kSecurityHeaders = {{
+inline constexpr std::array<std::pair<const char*, const char*>, 5> kSecurityHeaders = {{
     {"Content-Security-Policy",
      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
      "font-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"},
     {"X-Content-Type-Options", "nosniff"},
     {"Referrer-Policy", "no-referrer"},
     {"Cross-Origin-Resource-Policy", "same-origin"},
-    {"Cross-Origin-Opener-Policy", "same-origin"},
     {"Cache-Control", "no-cache"},
 }};
 

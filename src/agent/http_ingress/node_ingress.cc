@@ -106,10 +106,6 @@ void NodeIngress::on_container_changed(const Container& container) {
   if (routes_.on_container_changed(container) || container.is_system) wake();
 }
 
-void NodeIngress::set_reserved_host(std::optional<RouteSource> source) {
-  if (routes_.set_reserved_host(std::move(source))) wake();
-}
-
 // ---- Reconciling
 
 // Runs passes until stop(). The delay after a failed pass grows with each failure. If something has requested

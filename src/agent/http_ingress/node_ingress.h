@@ -65,8 +65,6 @@ class NodeIngress {
 
   // ---- For the API
 
-  // Sets the web UI's name outside a swarm.
-  void set_reserved_host(std::optional<RouteSource> source);
   const IngressStatus& status() const { return status_; }
   const NodeRoutes& routes() const { return routes_; }
   size_t server_count(const std::string& route_id) const;

@@ -24,13 +24,6 @@ bool NodeRoutes::set_tables(const RouteTables& tables) {
   return true;
 }
 
-bool NodeRoutes::set_reserved_host(std::optional<RouteSource> source) {
-  if (source == reserved_host_) return false;
-  reserved_host_ = std::move(source);
-  is_stale_ = true;
-  return true;
-}
-
 void NodeRoutes::restore(SwarmRoutes swarm) {
   swarm_ = std::move(swarm);
   is_stale_ = true;
@@ -69,7 +62,7 @@ IngressSettings NodeRoutes::label_settings() const {
 void NodeRoutes::update() {
   if (!std::exchange(is_stale_, false)) return;
   ContainerRoutes local = collect_container_routes(containers_, images_, networks_, local_store_.settings());
-  if (reserved_host_) local.sources.push_back(*reserved_host_);
+  if (const auto& reserved = local_store_.reserved_host()) local.sources.push_back(*reserved);
   routed_containers_ = std::move(local.container_sources);
   running_source_ids_ = local.running_sources;
   wanted_source_ids_ = local.wanted_sources;
@@ -200,7 +193,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   ContainerRoutes local = collect_container_routes(containers_, images_, networks_, settings);
   for (RouteSource& other : local.sources)
     if (other.id != source.id && local.running_sources.contains(other.id)) others.push_back(std::move(other));
-  if (reserved_host_) others.push_back(*reserved_host_);
+  if (const auto& reserved = local_store_.reserved_host()) others.push_back(*reserved);
   return check_routes(source, others, label_settings());
 }
 

@@ -19,8 +19,6 @@ class NodeRoutes {
   // swarm's ingress settings to the local certificate store, which saves them.
   bool set_tables(const RouteTables& tables);
   bool on_container_changed(const Container& container);
-  // Sets the web UI's name outside a swarm. Returns whether it has changed.
-  bool set_reserved_host(std::optional<RouteSource> source);
   // Takes the routes that an earlier daemon has received.
   void restore(SwarmRoutes swarm);
   // Makes the next update() read the secret files of the standalone containers again, if there are any.
@@ -82,7 +80,6 @@ class NodeRoutes {
   bool is_stale_ = true;
 
   SwarmRoutes swarm_;
-  std::optional<RouteSource> reserved_host_;
   bool has_tables_ = false;                               // set_tables() has been called.
   std::map<std::string, std::string> routed_containers_;  // See ContainerRoutes; as of the last update().
   bool reads_secret_files_ = false;

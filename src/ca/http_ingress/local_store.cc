@@ -97,6 +97,12 @@ Task<Result<>> LocalCertificateStore::set_settings(IngressSettings settings) {
   co_return co_await database_.wait_synced(database_.begin_sync());
 }
 
+void LocalCertificateStore::set_reserved_host(std::optional<RouteSource> source) {
+  if (source == reserved_host_) return;
+  reserved_host_ = std::move(source);
+  on_served_changed();
+}
+
 Result<> LocalCertificateStore::write_settings(IngressSettings settings) {
   TRYV(database_.put(kIngressSettingsRow, kCertificateIssuerId, encode_json(settings)));
   settings_ = std::move(settings);

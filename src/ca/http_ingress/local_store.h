@@ -4,6 +4,7 @@
 #pragma once
 #include "ca/http_ingress/certificate_store.h"
 #include "io/database.h"
+#include "swarm/http_ingress/route.h"
 
 namespace panal {
 
@@ -40,6 +41,9 @@ class LocalCertificateStore final : public CertificateStore {
   // ---- For the API and the issuer
 
   Task<Result<>> set_settings(IngressSettings settings);
+  // The name of the web UI outside a swarm. It is stored with the web UI's settings.
+  void set_reserved_host(std::optional<RouteSource> source);
+  const std::optional<RouteSource>& reserved_host() const { return reserved_host_; }
   // Wakes the certificate issuers after the settings, the requests or a stored object have changed.
   std::function<void()> on_changed = [] {};
   // Publishes the certificate events for each host that commit() writes. `before` is null for a new one.
@@ -69,6 +73,7 @@ class LocalCertificateStore final : public CertificateStore {
   std::map<std::string, HostCertificate> hosts_;
   std::vector<ServedCertificate> swarm_wildcards_;
   std::optional<std::vector<CertificateRequest>> requests_;
+  std::optional<RouteSource> reserved_host_;
   bool is_proxy_serving_ = true;  // Until the first report, is_proxy_current() holds orders back.
   bool stopping_ = false;
 };

@@ -62,7 +62,7 @@ Task<Result<>> HostCertificateStore::commit(CertificateChanges changes) {
   });
 }
 
-// Starts anew for another name, and ends the backoff after a new request or a change of the ACME settings.
+// Starts again for another name, and ends the backoff after a new request or a change of the ACME settings.
 Result<> HostCertificateStore::follow_settings(ObjectEdit& objects) const {
   TRY(ReservedHost reserved, objects.get<ReservedHost>());
   if (reserved.host.empty() || !issuer()) return {};

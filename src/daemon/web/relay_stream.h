@@ -1,7 +1,7 @@
 // Stands in for a browser's connection while a manager relays a request to another node. That node may be a
 // compromised worker. On the real connection, it could answer for the web UI's origin, and read the next
 // request with its token or password. Through this stream, it receives only the body of its own request, and
-// its response is parsed and sent anew.
+// its response is parsed and rebuilt.
 #pragma once
 #include "io/loop.h"
 #include "io/stream.h"

@@ -90,8 +90,8 @@ void WebListener::reconcile() {
   host_certificate_.reconcile();
   // In a swarm, the nodes get the name from the leader.
   if (NodeIngress* ingress = api_.swarm.executor().ingress)
-    ingress->set_reserved_host(api_.swarm.is_member() ? std::nullopt
-                                                      : reserved_host_source(deps_.objects.table()));
+    ingress->local_certificates().set_reserved_host(
+        api_.swarm.is_member() ? std::nullopt : reserved_host_source(deps_.objects.table()));
 
   const auto settings = accounts_.settings();
   Result<> served;

@@ -31,6 +31,7 @@ static Task<Result<>> send_page_file(HttpExchange& http) {
 Task<void> WebRouter::handle(HttpExchange& http, std::function<void()> on_authenticated) {
   const HttpRequest& request = http.request();
   for (const auto& [name, value] : kSecurityHeaders) http.add_header(name, value);
+  http.add_header("Cross-Origin-Opener-Policy", "same-origin");
   if (const auto error = check_origin(request, "https"))
     co_return co_await http.reply(http_status(error->code), error_json(error->message));
   const bool is_engine = is_under_path(request.path, kEnginePrefix);

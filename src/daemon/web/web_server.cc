@@ -3,6 +3,37 @@
 #include "login/throttle.h"
 
 namespace panal::web {
+namespace {
+
+// Limits the input of a request until its token is accepted. A client that sends fast enough never makes a
+// read wait, so each one also yields to the event loop.
+class MeteredStream final : public Stream {
+ public:
+  MeteredStream(Loop& loop, Stream& inner) : loop_(loop), inner_(inner) {}
+  void start_request() { remaining_bytes_ = WebServer::kMaxAnonymousRequestBytes; }
+  void lift_limit() { remaining_bytes_.reset(); }
+  bool is_limited() const { return remaining_bytes_.has_value(); }
+
+  Task<Result<size_t>> read(std::span<char> buffer) override {
+    if (is_limited()) co_await loop_.yield();
+    CO_TRY(const size_t size, co_await inner_.read(buffer));
+    if (!remaining_bytes_) co_return size;
+    if (size > *remaining_bytes_) co_return fail(Code::kTooLarge, "the request is too large");
+    *remaining_bytes_ -= size;
+    co_return size;
+  }
+  Task<Result<>> write(std::string_view data) override { return inner_.write(data); }
+  void close_write() override { inner_.close_write(); }
+  Task<void> wait_for_hangup() override { return inner_.wait_for_hangup(); }
+  void close() override { inner_.close(); }
+
+ private:
+  Loop& loop_;
+  Stream& inner_;
+  std::optional<size_t> remaining_bytes_ = 0;
+};
+
+}  // namespace
 
 void WebServer::listen(Fd socket) {
   if (listener_) listener_->close();
@@ -41,9 +72,9 @@ void WebServer::evict_anonymous(const std::string& network) {
   }
 }
 
-void WebServer::start_deadline(Connection& connection, Duration duration) {
+void WebServer::start_deadline(Connection& connection) {
   cancel_deadline(connection);
-  connection.deadline = loop_.call_after(duration, [&connection] { connection.stream->close(); });
+  connection.deadline = loop_.call_after(kDeadline, [&connection] { connection.stream->close(); });
 }
 
 void WebServer::cancel_deadline(Connection& connection) {
@@ -56,23 +87,26 @@ Task<void> WebServer::serve(Fd fd, std::string address) {
   Connection& connection = *position;
   evict_anonymous(connection.network);
 
-  bool is_authenticated = false;
+  MeteredStream metered(loop_, stream);
   const std::function<void()> on_authenticated = [&] {
-    is_authenticated = true;
+    metered.lift_limit();
     connection.is_anonymous = false;
     cancel_deadline(connection);
   };
-  const std::function<Task<void>(HttpExchange&)> handler = [&](HttpExchange& http) {
-    return handler_(http, on_authenticated);
+  const std::function<Task<void>(HttpExchange&)> handler = [&](HttpExchange& http) -> Task<void> {
+    co_await loop_.yield();  // One read may have brought many requests.
+    co_await handler_(http, on_authenticated);
   };
   const std::function<void(bool)> set_idle = [&](bool is_idle) {
-    if (is_idle) connection.is_anonymous = !std::exchange(is_authenticated, false);
-    start_deadline(connection, kDeadline);
+    start_deadline(connection);
+    if (!is_idle) return;
+    connection.is_anonymous = metered.is_limited();
+    metered.start_request();
   };
   if (co_await stream.handshake(HttpServer::kHandshakeTimeout)) {
     // As on the API's other ports, a stream waits without a limit for a user who does not read.
     stream.set_write_timeout(std::nullopt);
-    co_await serve_http(stream, std::move(address), handler, &loop_, set_idle);
+    co_await serve_http(metered, std::move(address), handler, &loop_, set_idle);
     stream.close_write();
   }
   cancel_deadline(connection);

@@ -12,6 +12,7 @@ class WebServer {
  public:
   static constexpr size_t kMaxConnections = 1024;
   static constexpr size_t kMaxAnonymous = 256, kMaxAnonymousPerNetwork = 32;
+  static constexpr size_t kMaxAnonymousRequestBytes = 128 << 10;
   // For the header of each request, and again for the rest of the exchange unless it has a valid token.
   static constexpr Duration kDeadline = 30s;
 
@@ -36,7 +37,7 @@ class WebServer {
   Task<void> accept_loop(std::shared_ptr<AsyncFd> listener);
   Task<void> serve(Fd fd, std::string address);
   void evict_anonymous(const std::string& network);
-  void start_deadline(Connection& connection, Duration duration);
+  void start_deadline(Connection& connection);
   void cancel_deadline(Connection& connection);
 
   AsioLoop& loop_;

@@ -80,6 +80,8 @@ class ListenerTest(LoginCase):
         admin.request("GET", "/engine/info", headers={"Origin": f"https://{host}"}).expect(403)
         stranger.request("POST", "/session", "{}", headers={"Content-Type": "text/plain"}).expect(400)
         stranger.request("POST", "/session", {"Password": "x" * 5000}).expect(413)
+        with stranger.connect() as upload, self.assertRaises(OSError):
+            upload.sendall(b"POST /engine/images/load HTTP/1.1\r\nHost: x\r\nContent-Length: 67108864\r\n\r\n" + bytes(64 << 20))
         for body in ("", "[", '{"User": 1}'):
             stranger.request("POST", "/session", body).expect(400)
 

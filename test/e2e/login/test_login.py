@@ -66,6 +66,13 @@ class SingleServerTest(LoginCase):
         self.assertEqual(browser.whoami(), "admin")
         self.assertIn(fingerprint, self.panal("ui", "status").check().out)
 
+        backup = self.panal("swarm", "backup", "-").check().out
+        self.docker("swarm", "leave", "--force").check()
+        until(lambda: not browser.is_served(), "the web UI has gone with the swarm")
+        panal(host, "swarm", "restore", "--advertise-addr", self.cluster.address(1), "-", input=backup.encode()).check()
+        until(browser.is_served, "the web UI is restored")
+        browser.log_in("admin").expect()
+
         self.assertFails(self.panal("ui", "enable", "--port", "2377"), "the web UI is unavailable", "--port")
         self.assertIn("the web UI is unavailable", self.panal("doctor").out)
         self.panal("ui", "enable", "--port", "8443").check()
