@@ -73,7 +73,8 @@ Daemon::Daemon(DaemonDeps deps)
       history_(deps_.options, deps_.api, deps_.recovery),
       web_crypto_(make_openssl_web_crypto()),
       certificates_(certificate_deps(deps_, *web_crypto_)),
-      access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api) {
+      access_(deps_.loop, deps_.options, deps_.recovery.objects(), deps_.api, certificates_,
+              deps_.open_web_port) {
   add_ingress_settings_routes(deps_.api, certificates_);
 }
 

@@ -1,6 +1,6 @@
 // Gathers the rows that the status and the list of projects share.
 #pragma once
-#include "api/doctor/problem_monitor.h"
+#include "monitor/problem_monitor.h"
 #include "model/status_report.h"
 
 namespace panal {
