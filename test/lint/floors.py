@@ -40,18 +40,20 @@ FLOORS = {
     "alerts": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor"],
     "recovery": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node", "doctor", "alerts"],
     "git": _LOW + ["store"],
+    "web": _LOW,
+    "login": _LOW + ["store", "web"],
     "filesync": _LOW,
     "filetree": _LOW,
     "builder": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],
-    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "monitor", "history", "alerts", "recovery", "git", "builder"],
+    "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "monitor", "history", "alerts", "recovery", "git", "web", "login", "builder"],
     "compose": ["base", "model"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone
     "client": ["base", "model", "io", "sys"],
     "migration": ["base", "model", "io", "sys", "client"],
-    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client", "migration"],
+    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client", "migration", "web"],
     "lab": ["base", "model", "io", "sys", "client", "cli"],
     "daemon": ["*"],
 }

@@ -2,9 +2,9 @@
 
 #include <fmt/core.h>
 
-#include "monitor/audit_log.h"
 #include "api/access/user_directory.h"
 #include "login/totp.h"
+#include "monitor/audit_log.h"
 #include "web/request_guard.h"
 
 namespace panal::login {

@@ -1,7 +1,7 @@
 // Gathers the rows that the status and the list of projects share.
 #pragma once
-#include "monitor/problem_monitor.h"
 #include "model/status_report.h"
+#include "monitor/problem_monitor.h"
 
 namespace panal {
 

@@ -14,7 +14,8 @@ OPEN_ROUTES = {
     "read": """GET /configs /configs/{} /containers/json /containers/{*}/json /containers/{}/stats /events /images/json /images/{*}/history /images/{*}/json
         /networks /networks/ /networks/{} /panal/changes /panal/cluster-volumes /panal/figures /panal/git /panal/projects /panal/services/{}/verdict
         /panal/volume-problems /panal/stacks/{}/deployments /panal/stacks/{}/deployments/{} /panal/stacks/{}/project /panal/stacks/{}/revisions /panal/stacks/{}/revisions/{} /secrets
-        /panal/history/events /panal/history/usage /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots POST /containers/{}/wait""",
+        /panal/history/events /panal/history/usage /secrets/{} /services /services/{} /system/df /tasks /tasks/{} /volumes /volumes/{} /volumes/{}/snapshots /panal/projects/summary
+        POST /containers/{}/wait /panal/projects/{}/diff""",
     "overview": "GET /panal/doctor /panal/images /panal/ingress /panal/paths /panal/problems /panal/removed-volumes /panal/status /panal/volumes " + " ".join(
         "/panal/nodes/{}/engine" + path for path in "/containers/json /containers/{*}/json /containers/{}/stats /images/json /volumes /volumes/{}".split()),
     "logs": "GET /containers/{}/logs /panal/history/logs /services/{}/logs /tasks/{}/logs",
@@ -22,6 +23,8 @@ OPEN_ROUTES = {
         POST /auth /build /build/cancel /configs/create /configs/{}/update /grpc /images/create /images/load /images/{*}/push /images/{*}/tag /networks/create
         /panal/stacks/{}/cancel /panal/stacks/{}/deploy /panal/stacks/{}/deployments/{} /panal/stacks/{}/preview /panal/stacks/{}/rollback /secrets/create /secrets/{}/update /services/create
         /panal/stacks/{}/dismiss /panal/stacks/{}/queue /services/{}/rebalance /services/{}/update /session /volumes/create
+        /panal/projects/{}/deploy /panal/projects/{}/images /panal/projects/{}/preview /panal/projects/{}/remove /panal/projects/{}/restart
+        /panal/projects/{}/source /panal/projects/{}/start /panal/projects/{}/stop
         DELETE /configs/{} /images/{*} /networks/{} /panal/stacks/{}/queue/{} /secrets/{} /services/{}""",
     "control": """GET /containers/{}/archive /containers/{}/attach/ws /containers/{}/changes /containers/{}/export /containers/{}/top /exec/{}/json /exec/{}/ws
         /volumes/{}/backup HEAD /containers/{}/archive PUT /containers/{}/archive

@@ -197,9 +197,13 @@ class SwarmTest(LoginCase):
         logs = self.opened(second.socket("/engine/containers/web.1/logs?stdout=1&follow=1"))
         logs.read_until(b"started")
         terminal = self.opened(second.terminal("web.1"))
+        on_worker = "/engine/panal/nodes/node3/engine"
+        container = second.request("GET", on_worker + "/containers/json").expect().json[0]["Id"]
+        self.opened(second.socket(f"{on_worker}/containers/{container}/logs?stdout=1&follow=1")).read_until(b"started")
+        node_terminal = self.opened(second.terminal(container, on_worker))
         first.request("DELETE", "/session").expect(204)
         self.assertIsNone(second.whoami())
-        self.assertEqual((terminal.close_code(), logs.close_code()), (1006, 1006))
+        self.assertEqual((terminal.close_code(), node_terminal.close_code(), logs.close_code()), (1006, 1006, 1006))
         until(lambda: "sh" not in self.cluster.exec("web", "ps", "-o", "comm").lines, "the terminal's shell has ended")
 
         second.log_in("admin").expect()
