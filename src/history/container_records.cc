@@ -77,6 +77,12 @@ std::optional<TimelineEvent> ContainerEventMapper::map(const Container& containe
   if (action == "start") {
     event.type = EventType::kStarted;
     event.detail = container.image_ref.substr(0, container.image_ref.find('@'));
+  } else if (action == "start_failed") {
+    event.type = EventType::kStartFailed;
+    event.detail = container.state.error;
+  } else if (action == "rename" && workload_of(container).kind == OwnerKind::kContainer) {
+    event.type = EventType::kUpdated;
+    event.detail = "renamed";
   } else if (action == "die") {
     unhealthy_ids_.erase(container.id);
     describe_exit(container, event);

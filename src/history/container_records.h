@@ -20,7 +20,7 @@ bool retains_log(const Container& container);
 
 class ContainerEventMapper {
  public:
-  // `action` is that of a Docker event.
+  // `action` is that of ContainerEvents::emitted.
   std::optional<TimelineEvent> map(const Container& container, const std::string& action);
 
  private:

@@ -1,6 +1,7 @@
 #include "history/node_history.h"
 
 #include <fmt/core.h>
+#include <sys/stat.h>
 
 #include "base/log.h"
 #include "base/text.h"
@@ -49,11 +50,22 @@ NodeHistory::NodeHistory(Deps deps)
   });
 }
 
+static WallTime time_of_last_write(const std::string& directory) {
+  WallTime latest;
+  for (const std::string& name : list_dir_or_empty(directory))
+    if (struct stat status{};
+        ::stat((directory + "/" + name).c_str(), &status) == 0 && S_ISREG(status.st_mode))
+      latest = std::max(latest, WallTime(std::chrono::seconds(status.st_mtim.tv_sec)));
+  return latest;
+}
+
 void NodeHistory::record_reboot() {
   const std::string path = directory_ + "/boot-id";
   const Result<std::string> previous = read_file(path, deps_.boot_id.size());
   if (previous == deps_.boot_id) return;
-  if (previous) journal_.record(TimelineEvent{this_node(), EventType::kRebooted});
+  if (previous)
+    journal_.record(TimelineEvent{
+        .workload = this_node(), .type = EventType::kRebooted, .first_time = time_of_last_write(directory_)});
   auto written = make_dirs(directory_);
   if (written) written = write_file(path, deps_.boot_id);
   if (!written) log::warn("failed to write the history", {{"error", written.error().message}});

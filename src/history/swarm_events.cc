@@ -33,6 +33,8 @@ static std::string describe_service_change(const Service* before, const Service*
     changes.emplace_back("settings of its tasks");
   if (after->spec.mode == ServiceMode::kReplicated && desired_replicas(*before) != desired_replicas(*after))
     changes.push_back(fmt::format("replicas {} to {}", desired_replicas(*before), desired_replicas(*after)));
+  if (is_rollout_paused(*after) && !is_rollout_paused(*before))
+    changes.emplace_back("the update is paused after a failure");
   if (changes.empty()) return "";
   return (is_rolling_back(*after) && !is_rolling_back(*before) ? "rolled back: " : "") + join(changes, ", ");
 }
@@ -47,6 +49,16 @@ static std::optional<TimelineEvent> node_event(const Node& before, const Node& a
                        "availability " + std::string(name_of(after.spec.availability))};
 }
 
+static std::string node_name_of(const Store& store, const std::string& id) {
+  return store.node(id) ? display_name(*store.node(id)) : "a removed node";
+}
+
+// A node records every other failure itself, with the task's container.
+static TimelineEvent rejection_event(const Store& store, const ClusterTask& task) {
+  return {workload_of_service(task.service_id, task.service_name, task.spec.container.labels),
+          EventType::kStartFailed, "on " + node_name_of(store, task.node_id) + ": " + task.status.error};
+}
+
 // The new node of each slot.
 using Placements = std::map<uint64_t, std::string>;
 
@@ -59,14 +71,12 @@ static void add_moves(const Store& store, const Service& service, const Placemen
     const ClusterTask*& latest = predecessors[task->slot];
     if (!latest || latest->meta.create_index < task->meta.create_index) latest = task;
   }
-  const auto node_name = [&store](const std::string& id) {
-    return store.node(id) ? display_name(*store.node(id)) : "a removed node";
-  };
   for (const auto& [slot, task] : predecessors)
     if (const std::string& node_id = placements.at(slot); node_id != task->node_id)
-      events.push_back({workload_of(service), EventType::kMoved,
-                        fmt::format("from {} to {}", node_name(task->node_id), node_name(node_id)),
-                        plain_name(service.spec.name + "." + std::to_string(slot))});
+      events.push_back(
+          {workload_of(service), EventType::kMoved,
+           fmt::format("from {} to {}", node_name_of(store, task->node_id), node_name_of(store, node_id)),
+           plain_name(service.spec.name + "." + std::to_string(slot))});
 }
 
 void SwarmEventMapper::prepare(const Store& before, const Command& command) {
@@ -77,10 +87,14 @@ void SwarmEventMapper::prepare(const Store& before, const Command& command) {
     const Object* object = change.object ? &*change.object : nullptr;
     if (const auto* node = std::get_if<Node>(object); node && before.node(change.id)) {
       if (auto event = node_event(*before.node(change.id), *node)) events_.push_back(std::move(*event));
-    } else if (const auto* task = std::get_if<ClusterTask>(object); task && task->slot != 0) {
+    } else if (const auto* task = std::get_if<ClusterTask>(object); task && !is_attachment(*task)) {
       const ClusterTask* stored = before.task(change.id);
-      if (!task->node_id.empty() && (!stored || stored->node_id.empty()) && !task->belongs_to_job)
+      const bool is_placed_now = !task->node_id.empty() && (!stored || stored->node_id.empty());
+      if (is_placed_now && task->slot != 0 && !task->belongs_to_job)
         placements[task->service_id][task->slot] = task->node_id;
+      if (task->status.state == TaskState::kRejected && stored &&
+          stored->status.state != TaskState::kRejected)
+        events_.push_back(rejection_event(before, *task));
     } else if (change.kind == Kind::kService && (object || before.service(change.id))) {
       const Service *old = before.service(change.id), *service = std::get_if<Service>(object);
       if (const std::string text = describe_service_change(old, service); !text.empty())

@@ -13,10 +13,10 @@ static constexpr std::array<std::string_view, 5> kOwnerKindNames = {"stack", "pr
 std::string_view name_of(OwnerKind kind) { return kOwnerKindNames[static_cast<size_t>(kind)]; }
 bool from_name(std::string_view name, OwnerKind& kind) { return find_enum(kOwnerKindNames, name, kind); }
 
-static constexpr std::array<std::string_view, 18> kEventTypeNames = {
-    "other",    "started",           "stopped", "exited",        "oom-killed", "unhealthy", "healthy",
-    "deployed", "deployment-failed", "updated", "moved",         "rebooted",   "node-down", "node-up",
-    "backup",   "backup-failed",     "alert",   "alert-resolved"};
+static constexpr std::array<std::string_view, 19> kEventTypeNames = {
+    "other",   "started",  "start-failed",      "stopped", "exited",        "oom-killed", "unhealthy",
+    "healthy", "deployed", "deployment-failed", "updated", "moved",         "rebooted",   "node-down",
+    "node-up", "backup",   "backup-failed",     "alert",   "alert-resolved"};
 std::string_view name_of(EventType type) { return kEventTypeNames[static_cast<size_t>(type)]; }
 bool from_name(std::string_view name, EventType& type) {
   if (!find_enum(kEventTypeNames, name, type)) type = EventType::kOther;
@@ -66,7 +66,9 @@ bool Query::selects(const TimelineEvent& event) const {
   using enum EventType;
   if (type && event.type != *type) return false;
   const bool is_outage = event.type == kRebooted || event.type == kNodeDown || event.type == kNodeUp;
-  return (is_outage && kind != OwnerKind::kNode) || selects(event.workload, event.container);
+  const bool is_alert = event.type == kAlert || event.type == kAlertResolved;
+  const bool concerns_all = is_outage || (is_alert && !is_limited);
+  return (concerns_all && kind != OwnerKind::kNode) || selects(event.workload, event.container);
 }
 
 }  // namespace panal::history

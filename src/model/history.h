@@ -34,6 +34,7 @@ struct Workload {
 enum class EventType {
   kOther,  // of a later release
   kStarted,
+  kStartFailed,
   kStopped,
   kExited,
   kOomKilled,
@@ -60,7 +61,8 @@ struct TimelineEvent {
   std::string detail = {};
   std::string container = {};  // for a task, its slot, such as "web.1"
   std::optional<int64_t> exit_code = {};
-  WallTime time = {}, first_time = {};
+  WallTime time = {},
+           first_time = {};  // Before a reboot, the node has last recorded anything at `first_time`.
   int64_t count = 1;
   std::string node = {};  // which has recorded it
 };
@@ -95,7 +97,7 @@ struct Query {
   bool is_by_owner = false;  // The usage of an owner's services is added up.
 
   bool selects(const Workload& workload, std::string_view container = {}) const;
-  // The outages of nodes belong to every timeline.
+  // The outages of nodes belong to every timeline, and alerts to every one that is not limited.
   bool selects(const TimelineEvent& event) const;
   bool covers(WallTime time) const { return since <= time && time < until; }
 };

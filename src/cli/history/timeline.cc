@@ -97,6 +97,8 @@ std::string format_timeline_events(const std::vector<history::TimelineEvent>& ev
     if (event.count > 1)
       details.push_back(
           fmt::format("{} times since {}", event.count, format_local_time(event.first_time, kTimeFormat)));
+    else if (event.type == history::EventType::kRebooted && event.first_time < event.time)
+      details.push_back("last record before it: " + format_local_time(event.first_time, kTimeFormat));
     // The leader records the other events, and its name would mislead.
     const bool is_local = !event.container.empty() && event.type != history::EventType::kMoved;
     rows.push_back({format_local_time(event.time, kTimeFormat),

@@ -123,6 +123,7 @@ Task<Result<>> LifecycleDriver::set_up(Operation& operation) {
   // This fails only if the removal of an --rm container does, and the client needs the start's error.
   (void)co_await step(operation, lifecycle::StartFailed{draft.state, result.error(), leftovers},
                       store_network);
+  deps_.events.emitted.emit(operation.live->record, "start_failed");  // Docker has no event for it.
   co_return result;
 }
 

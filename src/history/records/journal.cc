@@ -16,7 +16,8 @@ void Journal::note_outcome(const Result<>& outcome) {
 }
 
 void Journal::record(TimelineEvent event) {
-  event.time = event.first_time = loop_.wall_now();
+  event.time = loop_.wall_now();
+  if (event.first_time == WallTime{} || event.first_time > event.time) event.first_time = event.time;
   event.detail = to_utf8(std::string_view(event.detail).substr(0, kMaxDetailBytes));
   if (is_stopping_ || repetitions_.is_new(event)) enqueue({std::move(event)});
 }

@@ -103,8 +103,8 @@ TEST_CASE_FIXTURE(JournalFixture, "history: a limited query gets only its incarn
   journal->record(TimelineEvent{node, EventType::kRebooted});
   journal->record(TimelineEvent{node, EventType::kAlert});
   CHECK(events().size() == 6);
-  CHECK(events({.name = "shop"}).size() == 5);
-  CHECK(events({.name = "shop_web", .kind = OwnerKind::kStack}).size() == 3);
+  CHECK(events({.name = "shop"}).size() == 6);
+  CHECK(events({.name = "shop_web", .kind = OwnerKind::kStack}).size() == 4);
   CHECK(events({.is_limited = true, .incarnations = {"id1"}}).size() == 2);
   CHECK(events({.name = "pi", .kind = OwnerKind::kNode, .is_limited = true}).empty());
 

@@ -80,12 +80,14 @@ class SwarmHistoryTest(OwnClusterCase):
 
         timeline = panal(manager, "timeline", "shop", "--since", "7d").check().out
         for line in (r"shop_web.1 +node2 +oom-killed +its limit is 16 MiB", r"shop_web.1 +node2 +exited +code 137", r"shop +- +deployed +revision 2",
-                     r"shop_web.1 +- +moved +from node2 to node1", r"node node1 +- +rebooted", r"node node2 +- +rebooted"):
+                     r"shop_web.1 +- +moved +from node2 to node1", r"node node1 +- +rebooted +last record before it: \d{4}-", r"node node2 +- +rebooted"):
             self.assertRegex(timeline, r"(?m)^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d +" + line)
         self.assertEqual(count(manager, "deployed"), 2, "the replay of the Raft log is not recorded")
         self.assertRegex(panal(manager, "service", "logs", "--grep", "last w.rds", "shop_web").check().out, r"^shop_web\.1\.\w{12}@node2 \| last words\n$")
         self.assertEqual(panal(manager, "service", "logs", "--history", "--raw", "shop_web").check().lines[:4],
                          ["started 1", "last words", "started 1", "started 2"])
+        self.docker("service", "create", "-d", "--name", "broken", "--mount", "type=bind,src=/missing,dst=/data", "alpine").check()
+        until(lambda: re.search("start-failed +on node1: .*/missing", panal(manager, "timeline", "broken").out), "the rejection is recorded")
         self.assertFails(panal(self.cluster.host(2), "timeline"), "only a manager can ask")
 
         task, = self.cluster.wait_tasks("shop_web", 1)
@@ -154,6 +156,9 @@ class HostHistoryTest(OwnHostCase):
         self.compose("up", "-d").check()
         self.host.exec("shop-web-1", "touch", "/go")
         until(lambda: re.search(r"killed for lack of memory .*; its limit is 16 MiB", panal(self.host, "doctor").out), "doctor explains the failure")
+
+        self.docker("run", "--name", "typo", "alpine", "/missing").check(127)
+        self.assertRegex(panal(self.host, "timeline", "typo").check().out, "start-failed .*/missing")
 
         self.host.engine_flags.append("--history=false")
         self.host.restart()
