@@ -27,6 +27,7 @@ Outcome run(HttpParser::Kind kind, std::string_view text, unsigned seed) {
     at += buffer.size() - before;
     const auto consumed = parser.feed(buffer, [&](std::string_view b) { out.body += b; });
     if (!consumed) {
+      MUST(!parser.feed(buffer, [](std::string_view) {}) && !parser.finish());
       out.failed = true;
       return out;
     }

@@ -21,6 +21,16 @@ static std::string read(HttpParser& parser, std::string_view text, size_t chunk)
   return body;
 }
 
+TEST_CASE("a parser that has failed in the trailer rejects the same input again") {
+  HttpParser parser(HttpParser::Kind::kRequest);
+  read(parser, "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", 100);
+  for (int attempt = 0; attempt < 2; ++attempt)
+    CHECK(
+        !parser.feed("2\r\n{}\r\n0\r\n\xff"
+                     "A: b\r\n\r\n",
+                     [](std::string_view) {}));
+}
+
 TEST_CASE("a chunked request is parsed from reads of any size") {
   const std::string text =
       "POST /a?b=c HTTP/1.1\r\nHost: x\r\nX-Thing:  v \r\nTransfer-Encoding: "

@@ -66,7 +66,8 @@ struct HttpParser::State {
   ParserSink sink;
   std::unique_ptr<BeastParser<true>> request;
   std::unique_ptr<BeastParser<false>> response;
-  bool needs_more = false;  // The last input ended in the middle of an element.
+  bool needs_more = false;     // The last input ended in the middle of an element.
+  std::optional<Error> error;  // Beast aborts if it gets more input after one.
 };
 
 HttpParser::HttpParser(Kind kind) : state_(std::make_unique<State>()) {
@@ -101,15 +102,18 @@ static Result<size_t> feed_parser(P& parser, std::string_view data, bool& needs_
 }
 
 Result<size_t> HttpParser::feed(std::string_view data, const std::function<void(std::string_view)>& on_body) {
+  if (state_->error) return fail(*state_->error);
   state_->sink.on_body = &on_body;
   auto result = state_->request ? feed_parser(*state_->request, data, state_->needs_more)
                                 : feed_parser(*state_->response, data, state_->needs_more);
   state_->sink.on_body = nullptr;
+  if (!result) state_->error = result.error();
   return result;
 }
 
 // The end of the input completes a response that has no declared length. Beast requires some input before it.
 Result<> HttpParser::finish() {
+  if (state_->error) return fail(*state_->error);
   boost::system::error_code error;
   const bool has_input = state_->request ? state_->request->got_some() : state_->response->got_some();
   if (!has_input) return fail(Code::kInvalid, "incomplete HTTP message");

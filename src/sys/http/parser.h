@@ -29,7 +29,7 @@ class HttpParser {
   ~HttpParser();
 
   // Parses as much of `data` as possible, passes body bytes to `on_body` and returns the number of bytes
-  // consumed.
+  // consumed. An error is permanent.
   Result<size_t> feed(std::string_view data, const std::function<void(std::string_view)>& on_body);
   Result<> finish();  // Call it at EOF.
   bool header_done() const;
