@@ -103,24 +103,34 @@ Task<Result<>> Accounts::enable(EnableOptions options) {
   });
 }
 
+static Result<> switch_off(ObjectEdit& objects) {
+  if (!objects.find(WebSettings::kObjectId)) return {};
+  WebSettings settings = objects.get<WebSettings>().value_or(WebSettings{});
+  settings.is_enabled = false;
+  objects.put(settings);
+  objects.remove(ReservedHost::kObjectId);
+  for (const std::string& id : objects.ids_with_prefix(kAccountObjectPrefix)) {
+    auto account = decode_stored_object<Account>(*objects.find(id));
+    if (!account) continue;
+    account->logins.clear();
+    account->withdraw_invitation();
+    objects.put_text(id, encode_json(*account));
+  }
+  return {};
+}
+
 Task<Result<>> Accounts::disable() {
   CO_TRYV(co_await objects_.catch_up());
-  co_return co_await objects_.edit_all([](ObjectEdit& objects) -> Result<> {
-    if (!objects.find(WebSettings::kObjectId)) return {};
-    WebSettings settings = objects.get<WebSettings>().value_or(WebSettings{});
-    settings.is_enabled = false;
-    objects.put(settings);
-    objects.remove(ReservedHost::kObjectId);
-    for (const std::string& id : objects.ids_with_prefix(kAccountObjectPrefix)) {
-      auto account = decode_stored_object<Account>(*objects.find(id));
-      if (!account) continue;
-      account->logins.clear();
-      account->withdraw_invitation();
-      objects.put_text(id, encode_json(*account));
-    }
-    return {};
-  });
+  co_return co_await objects_.edit_all(switch_off);
 }
+
+bool Accounts::has_dormant_web_ui() const {
+  // Before it is connected, a node that creates a swarm may still hand its settings over.
+  const auto dormant = read_stored<WebSettings>(objects_.dormant_table());
+  return deps_.swarm.is_connected() && dormant && dormant->is_enabled;
+}
+
+Task<Result<>> Accounts::disable_dormant() { return objects_.edit_local(switch_off); }
 
 JsonArray describe_logins(const std::string& user, const Account& account, WallTime now) {
   JsonArray out;

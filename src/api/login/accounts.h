@@ -45,6 +45,10 @@ class Accounts {
   Task<Result<>> renew_certificate(std::set<std::string> addresses);
   // Also ends all logins and invitations, and frees the host name for routes.
   Task<Result<>> disable();
+  // Whether the web UI was on when this node joined a swarm. The swarm's commands do not reach those logins,
+  // which would be valid again after it leaves.
+  bool has_dormant_web_ui() const;
+  Task<Result<>> disable_dormant();
 
  private:
   Result<> renew_if_due(WebSettings& settings, const std::set<std::string>& addresses) const;

@@ -60,6 +60,10 @@ Task<Result<>> handle_enable_web(const AdminContext& context, ApiDeps& deps, Cal
   const std::vector<std::string> addresses = context.endpoint.open().addresses;
   Accounts::EnableOptions options{.port = static_cast<uint16_t>(request.port.value_or(before.port)),
                                   .addresses = {addresses.begin(), addresses.end()}};
+  if (const auto usable = context.endpoint.check_port(options.port); !usable)
+    co_return fail(
+        Code::kConflict,
+        usable.error().message + ": nothing was changed; free the port, or choose another with --port");
   if (const std::string host = request.host.value_or(before.host); !host.empty()) {
     CO_TRY(options.host, parse_web_host(host));
     CO_TRY(options.acme_thumbprint, co_await context.endpoint.prepare_host(options.host));

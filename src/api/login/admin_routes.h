@@ -17,6 +17,8 @@ class WebEndpoint {
   };
   // Applies the stored settings to this node.
   virtual State open() = 0;
+  // Fails unless this node can listen on the port, or does so already.
+  virtual Result<> check_port(uint16_t port) const = 0;
   // Fails unless the web UI can have the name. Returns the thumbprint of the ACME account.
   virtual Task<Result<std::string>> prepare_host(std::string host) = 0;
 };

@@ -20,6 +20,9 @@ WebListener::WebListener(Deps deps)
       router_(api_, accounts_, std::bind_front(&Api::handle_user, &deps_.api)),
       server_(deps_.loop, std::bind_front(&WebRouter::handle, &router_)) {
   login::add_admin_routes(deps_.api, accounts_, *this);
+  deps_.ingress.find_reserved_host = [&objects = deps_.objects] {
+    return objects.get<ReservedHost>().value_or(ReservedHost{}).host;
+  };
 }
 
 login::WebEndpoint::State WebListener::open() {
@@ -70,15 +73,23 @@ Result<> WebListener::update_tls(const login::WebSettings& settings) {
   return {};
 }
 
+// A host without IPv6 cannot bind "::".
+static Result<Fd> listen_on_all_addresses(uint16_t port) {
+  Result<Fd> socket = listen_tcp("::", port);
+  return socket ? std::move(socket) : listen_tcp("0.0.0.0", port);
+}
+
+Result<> WebListener::check_port(uint16_t port) const {
+  if (port != port_) TRYV(listen_on_all_addresses(port));
+  return {};
+}
+
 // If a new port cannot be opened, the previous one keeps working.
 Result<> WebListener::serve(const login::WebSettings& settings) {
   TRYV(update_tls(settings));
   if (settings.port == port_) return {};
-  Result<Fd> socket = listen_tcp("::", settings.port);
-  // A host without IPv6 cannot bind "::".
-  if (!socket) socket = listen_tcp("0.0.0.0", settings.port);
-  if (!socket) return fail(socket.error());
-  server_.listen(std::move(*socket));
+  TRY(Fd socket, listen_on_all_addresses(settings.port));
+  server_.listen(std::move(socket));
   port_ = settings.port;
   deps_.open_port(port_);
   log::info("serving the web UI", {{"port", port_}});
@@ -88,6 +99,7 @@ Result<> WebListener::serve(const login::WebSettings& settings) {
 void WebListener::reconcile() {
   if (is_stopped_) return;
   host_certificate_.reconcile();
+  if (accounts_.has_dormant_web_ui() && dormant_change_.size() == 0) dormant_change_.spawn(disable_dormant());
   // In a swarm, the nodes get the name from the leader.
   if (NodeIngress* ingress = api_.swarm.executor().ingress)
     ingress->local_certificates().set_reserved_host(
@@ -120,6 +132,13 @@ Task<void> WebListener::renew_certificate() {
   if (renewed) co_return;
   log::warn("failed to renew the certificate of the web UI", {{"error", renewed.error().message}});
   co_await deps_.loop.sleep(kRenewalRetryDelay);
+}
+
+Task<void> WebListener::disable_dormant() {
+  if (const auto disabled = co_await accounts_.disable_dormant(); !disabled)
+    log::warn("failed to switch off this node's own web UI", {{"error", disabled.error().message}});
+  else
+    log::info("switched off this node's own web UI, because it has joined a swarm");
 }
 
 void WebListener::stop() {

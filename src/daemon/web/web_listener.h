@@ -30,12 +30,14 @@ class WebListener final : public login::WebEndpoint {
   void add_problems(DoctorReport& report) const;
 
   State open() override;
+  Result<> check_port(uint16_t port) const override;
   Task<Result<std::string>> prepare_host(std::string host) override;
 
  private:
   Result<> update_tls(const login::WebSettings& settings);
   Result<> serve(const login::WebSettings& settings);
   Task<void> renew_certificate();
+  Task<void> disable_dormant();
 
   const Deps deps_;
   ApiDeps& api_;
@@ -48,7 +50,7 @@ class WebListener final : public login::WebEndpoint {
   std::string certificates_;  // from which the TLS context was made
   std::string error_;
   bool is_stopped_ = false;
-  Scope renewal_;
+  Scope renewal_, dormant_change_;
 };
 
 }  // namespace panal::web

@@ -5,6 +5,7 @@
 #include "ca/hosts/user_requests.h"
 #include "engine/events.h"
 #include "store/rules.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {
@@ -282,6 +283,11 @@ Task<Result<CertificateImportResult>> IngressCertificates::import_certificates(C
   CO_TRY(CertificateStore * store, co_await synced_store());
   CO_TRYV(check_owns_settings());
   if (!imports.empty()) CO_TRYV(check_release9(kImportedCertificatesFeature));
+  const std::string reserved = find_reserved_host();
+  for (const std::string& name : covered_names(imports))
+    if (covers_reserved_host(name, reserved))
+      co_return fail(Code::kConflict, "the certificate for " + name + " covers " + reserved +
+                                          ", the name of the web UI, and workers would get its key");
   // Outside a swarm, both are the local store, and the second round changes nothing.
   const std::array<CertificateStore*, 2> targets = {store, &deps_.local};
   for (const CertificateStore* target : targets) CO_TRYV(check_imports_fit(*target, imports));

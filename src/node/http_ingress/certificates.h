@@ -30,6 +30,8 @@ class IngressCertificates {
   explicit IngressCertificates(Deps deps);
   // Starts no more work, and aborts requests to the CA. An order in progress resumes after the restart.
   void stop();
+  // Returns the name of the web UI, which no import may cover, or an empty string.
+  std::function<std::string()> find_reserved_host = [] { return ""; };
 
   // On a manager, these first catch up with the leader.
   Task<Result<IngressSettings>> settings();

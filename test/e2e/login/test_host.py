@@ -1,6 +1,7 @@
 """The web UI's host name: its certificate from pebble, and its separation from the routes."""
 
 import ssl
+import subprocess
 
 from cluster import OTHER_CLIENT
 from lab import until
@@ -62,6 +63,11 @@ class SingleServerHostTest(HostCase):
         self.assertEqual(self.redirect(1), f"https://{HOST}:{PORT}/")
         self.assertNotIn("web", self.panal("doctor").out)
         self.assertFails(self.run_routed(HOST + "/app"), "is the name of the web UI", code=125)
+        pem = subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "-", "-days", "30",
+                              "-subj", "/CN=wildcard", "-addext", "subjectAltName=DNS:*.example.org"], capture_output=True, text=True, check=True).stdout
+        key, chain = pem.split("-----BEGIN CERTIFICATE-----")
+        imported = self.cluster.host(1).api("POST", "/panal/ingress/certificates", {"Certificates": [{"Chain": "-----BEGIN CERTIFICATE-----" + chain, "Key": key}]})
+        self.assertIn("the name of the web UI", imported.expect(409).message)
 
         self.cluster.host(1).restart()
         self.assertEqual(self.trusted_certificate(), certificate)

@@ -73,8 +73,13 @@ class SingleServerTest(LoginCase):
         until(browser.is_served, "the web UI is restored")
         browser.log_in("admin").expect()
 
-        self.assertFails(self.panal("ui", "enable", "--port", "2377"), "the web UI is unavailable", "--port")
-        self.assertIn("the web UI is unavailable", self.panal("doctor").out)
+        self.assertFails(self.panal("ui", "enable", "--port", "2377"), "nothing was changed", "--port")
+        host.restart()
+        until(browser.is_served, "the earlier port is open")
+        with browser.connect() as connection:
+            connection.sendall(b"POST /session HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"
+                               b"2\r\n{}\r\n0\r\n\xffA: b\r\n\r\n")
+            self.assertIn(b" 400 ", connection.recv(100))
         self.panal("ui", "enable", "--port", "8443").check()
         self.assertFalse(browser.is_served())
         browser.port = 8443
@@ -169,6 +174,21 @@ class SingleServerTest(LoginCase):
         Browser(self.cluster).log_in("admin").expect()
         owner.source = OTHER_CLIENT
         owner.log_in("admin").expect()
+
+
+class JoinTest(LoginCase):
+    managers, workers = 1, 1
+    formed = False
+    images = ()
+
+    def test_a_node_that_leaves_a_swarm_does_not_get_its_old_logins_back(self):
+        browser = Browser(self.cluster, node=2).accept(self.panal("ui", "enable", node=2).check().out)
+        self.cluster.form_swarm()
+        until(lambda: "switched off this node's own web UI" in self.cluster.host(2).engine_log(200), "the join has ended the logins")
+        self.docker("swarm", "leave", node=2).check()
+        self.assertEqual(self.panal("ui", "status", node=2).check().out, "The web UI is off.\n")
+        self.panal("ui", "enable", node=2).check()
+        self.assertIsNone(browser.whoami())
 
 
 class SwarmTest(LoginCase):
