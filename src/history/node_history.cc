@@ -115,6 +115,7 @@ static Metrics to_metrics(Duration cpu_time, uint64_t memory_bytes, const IoCoun
 Task<void> NodeHistory::record_usage() {
   const NodeUsage usage = co_await sample_node(deps_.loop, deps_.containers, deps_.data_root, has_history);
   std::vector<UsageReading> readings;
+  readings.reserve(usage.containers.size() + 1);
   for (const ContainerUsage& container : usage.containers)
     readings.push_back({workload_of(container.live->record).key(),
                         container.live->record.id + "/" + std::to_string(container.pid),

@@ -16,7 +16,7 @@ static void add_traffic(const std::string& text, bool (*is_counted)(std::string_
     if (colon == std::string::npos || !is_counted(trim(std::string_view(line).substr(0, colon)))) continue;
     char* rest = nullptr;
     io.received_bytes += std::strtoull(line.c_str() + colon + 1, &rest, 10);
-    for (int column = 1; column < kReceivedColumns; ++column) std::strtoull(rest, &rest, 10);
+    for (int column = 1; column < kReceivedColumns; ++column) (void)std::strtoull(rest, &rest, 10);
     io.sent_bytes += std::strtoull(rest, nullptr, 10);
   }
 }

@@ -9,6 +9,7 @@
 #include "base/fd.h"
 #include "base/path.h"
 #include "cli/compose/operations/local_files.h"
+#include "compose/spec/map_index.h"
 #include "dockerfile/ignore.h"
 
 namespace panal::deploy {

@@ -221,6 +221,9 @@ Result<Fd> open_segment(const LogSegment& segment) {
 Result<Fd> decompress_log(Fd file, const std::string& dir) {
   Fd copy(::open(dir.c_str(), O_RDWR | O_TMPFILE | O_CLOEXEC, 0600));
   if (!copy) return fail(sys_error(errno, "open a temporary file in", dir));
+  std::error_code ignored;  // The path only appears in a warning.
+  const std::string path =
+      std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.get()), ignored);
   const gzFile zip = ::gzdopen(file.release(), "rb");
   if (!zip) return fail(Code::kInternal, "gzdopen: out of memory");
   std::string buffer(65536, '\0');
@@ -231,7 +234,7 @@ Result<Fd> decompress_log(Fd file, const std::string& dir) {
   int status = Z_OK;
   const char* const reason = ::gzerror(zip, &status);
   if (status != Z_OK)
-    log::warn("skipping the damaged part of a compressed log file", {{"directory", dir}, {"error", reason}});
+    log::warn("skipping the damaged part of a compressed log file", {{"path", path}, {"error", reason}});
   ::gzclose_r(zip);
   if (!done) return std::unexpected(done.error());
   return copy;

@@ -139,7 +139,8 @@ TEST_CASE("history: no log line is lost or repeated across rotation, replacement
     std::vector<std::string> written;
     for (int step = 0; step < 60; ++step) {
       if (world.boxes.empty() || random() % 10 == 0) world.create(random() % 2 ? "web" : "db", random() % 2);
-      LogWorld::Box& box = std::next(world.boxes.begin(), random() % world.boxes.size())->second;
+      LogWorld::Box& box =
+          std::next(world.boxes.begin(), static_cast<ptrdiff_t>(random() % world.boxes.size()))->second;
       world.now += 1us;  // conmon gives one time to all lines of a write.
       for (uint64_t count = random() % 6; count > 0; --count) {
         const bool is_split = random() % 4 == 0;
@@ -163,7 +164,7 @@ TEST_CASE("history: lines at the borders of chunks are found once, before and af
   const LogWorld::Box& box = world.create("web", false);
   const std::string padding(8000, 'x');
   std::vector<std::string> written;
-  while (written.size() < 2.5 * kChunkBytes / padding.size()) {
+  while (written.size() < 5 * kChunkBytes / 2 / padding.size()) {
     world.now += 1us;
     world.write(box, written.emplace_back(std::to_string(written.size()) + padding));
   }

@@ -44,8 +44,9 @@ struct JournalFixture {
   void run_for(Duration duration, double memory_kib, const std::vector<Workload>& workloads = {kWeb}) {
     for (const Duration end = loop.uptime + duration; loop.uptime < end; loop.uptime += 20s) {
       std::vector<UsageReading> readings;
+      readings.reserve(workloads.size());
       for (const Workload& workload : workloads)
-        readings.push_back({workload.key(), workload.key(), {(loop.uptime / 1s) / 2.0, memory_kib * 1024}});
+        readings.push_back({workload.key(), workload.key(), {loop.uptime / 2.0s, memory_kib * 1024}});
       journal->record(readings);
       if (loop.uptime % 20min == 0s) write_batch();
     }

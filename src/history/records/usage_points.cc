@@ -69,10 +69,9 @@ void append_usage_line(std::string& out, std::string_view key, std::span<const U
 
 // Removes a number and the character after it, and returns that character. Returns 0 if either is missing.
 static char take_number(std::string_view& text, uint64_t& number) {
-  const char* const end = text.data() + text.size();
-  const auto [next, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc{} || next == end) return 0;
-  text = {next + 1, end};
+  const auto [next, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc{} || next == text.end()) return 0;
+  text = {next + 1, text.end()};
   return *next;
 }
 

@@ -127,6 +127,7 @@ Result<int> wait_command(CommandContext& ctx) {
 static Result<int> search_project_logs(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx, SelectionKind::kControl, {}));
   std::vector<std::string> names;
+  names.reserve(ctx.args.positional.size());
   for (const std::string& service : ctx.args.positional) names.push_back(state.project.name + "_" + service);
   if (names.empty()) names.push_back(state.project.name);
   return cli::search_log_history(ctx.client, ctx.args, names);
