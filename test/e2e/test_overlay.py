@@ -286,7 +286,7 @@ class NamesTest(_Overlay):
         until(lambda: self.addresses("tasks.web") == self.task_addresses("web"), "tasks.web names all three")
         self.docker("service", "scale", "-d", "web=1").check()
         self.cluster.wait_tasks("web", 1)
-        until(lambda: len(self.addresses("tasks.web")) == 1, "those that went are gone")
+        until(lambda: len(self.addresses("tasks.web")) == len(self.task_addresses("web")) == 1, "those that went are gone")
         self.assertEqual(self.addresses("tasks.web"), self.task_addresses("web"))
 
     def test_name_with_the_network_s(self):

@@ -80,6 +80,6 @@ class EndToEnd:
             needs += [ROOTS, self.builds.archive()]
             if self.builds.level is Level.RELEASE:
                 needs.append(RELEASE_ROOTS)
-        if part.startswith(("networking.test_firewall_programs", "login.test_listener")):
+        if part.startswith(("networking.test_firewall_programs", "login.test_listener", "swarm.test_private_swarm", "cli.test_startup")):
             needs.append(FIREWALLS)
         return Job(suite, part, f"{runner} {shlex.join(tests)}", tuple(needs), tests=len(tests), retry=functools.partial(retry_command, runner))

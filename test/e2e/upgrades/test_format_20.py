@@ -1,5 +1,8 @@
 """Opens the sample of storage format 20. test_formats_1_to_5.py describes the samples."""
 
+import os
+from unittest import mock
+
 from case import _ClusterCase
 from git.servers import HttpsServer, Repository
 from panal_cli import panal
@@ -18,7 +21,10 @@ class FormatTwentyTest(_ClusterCase):
         manager, home = cluster.hosts
         repository = Repository(cluster.switch.scratch)
         repository.push(FILES)
-        self.enterContext(HttpsServer(cluster.switch, cluster.address(100), cluster.switch.scratch)).trust(manager)
+        # The server's certificate must be valid on the sample's day.
+        with mock.patch.dict(os.environ, LD_PRELOAD=manager.engine + ".so", THAT_DAY=str(cluster.seconds_off - 60)):
+            server = self.enterContext(HttpsServer(cluster.switch, cluster.address(100), cluster.switch.scratch))
+        server.trust(manager)
         cluster.wait_manager(1)
         cluster.wait_nodes(2)
 
