@@ -160,3 +160,10 @@ export async function waitUntil<T>(description: string, read: () => Promise<T>, 
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
+
+export const goTo = (page: Page, hash: string): Promise<void> => page.evaluate((next) => { location.hash = next; }, hash);
+
+export const editor = (page: Page, file = 'compose.yaml') => page.getByRole('textbox', { name: `Content of ${file}` });
+
+/** The editor renders only the lines near its viewport, so this suits a short file. */
+export const editorText = async (page: Page): Promise<string> => (await page.locator('.cm-line').allTextContents()).join('\n');

@@ -12,7 +12,7 @@ const world = largeCluster(500, 5000, true);
 const mock = await serve(world, 'ui/built', 0);
 const browser = await launch();
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, locale: 'en' });
-await page.goto(mock.url);
+await page.goto(`${mock.url}#/nodes`);
 await signIn(page);
 failTasksContinuously(world, failuresPerSecond);
 const times = await page.evaluate((count) => new Promise<number[]>((resolve) => {

@@ -50,7 +50,7 @@ function codeOf(ui: ChildProcess): Promise<{ url: string; code: string; viewers:
 }
 
 /**
- * `managers` and `workers` size the cluster in the Cluster tab. Tests run concurrently, so each needs its own names for
+ * `managers` and `workers` size the cluster on the Nodes page. Tests run concurrently, so each needs its own names for
  * that cluster's lab and for the lab in the Lab tab.
  */
 export async function startUi(managers = 1, workers = 0, [engine, uiLab] = [engineLab, uiLabName]): Promise<Opened> {

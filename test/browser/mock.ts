@@ -11,7 +11,7 @@ export const statusChecked = (page: Page): Promise<void> => page.locator('.healt
 export async function signIn(page: Page): Promise<void> {
   await page.getByRole('textbox').fill(code);
   await page.keyboard.press('Enter');
-  await page.locator('.health-summary, .resources, .stacks').first().waitFor();
+  await page.locator('.health-summary, .page, .notice-page:not([role])').first().waitFor();
   await statusChecked(page);
 }
 
@@ -25,12 +25,12 @@ export function viewerTest(title: string, options: Omit<Partial<PageOptions>, 's
 }
 
 interface ClusterTestOptions extends Omit<Partial<PageOptions>, 'serve'> {
-  /** The initial URL fragment, such as '#/stock'. */
+  /** The initial URL fragment, by default that of the Nodes page. */
   hash?: string;
   world?: () => World;
 }
 
-export function clusterTest(title: string, { hash = '', world: make = () => homeCluster(true, true), ...options }: ClusterTestOptions, run: (page: Page, world: World) => Promise<void>): void {
+export function clusterTest(title: string, { hash = '#/nodes', world: make = () => homeCluster(true, true), ...options }: ClusterTestOptions, run: (page: Page, world: World) => Promise<void>): void {
   let world: World | undefined;
   const start = async () => {
     world = make();

@@ -1,7 +1,7 @@
 // Checks every view for low contrast, horizontal scrolling and small touch targets.
 import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
-import { homeCluster } from '../../ui/mock/fixtures';
+import { homeCluster, withProjects } from '../../ui/mock/fixtures';
 import { clusterTest } from './mock';
 
 const minContrast = 4.5;
@@ -53,15 +53,19 @@ async function openGroup(group: Locator): Promise<void> {
 }
 
 const sizes = { desk: { width: 1440, height: 900 }, tablet: { width: 900, height: 900 }, phone: { width: 390, height: 844 } };
-const routes = ['#/', '#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/stacks', '#/stock'];
+const routes = [
+  '#/', '#/new', '#/new/git', '#/projects/immich', '#/projects/immich/usage', '#/projects/immich/events', '#/projects/immich/source', '#/services/s-informes', '#/containers', '#/nodes/n-nas',
+  '#/storage/images', '#/sites', '#/settings', '#/settings/networks', '#/problems', '#/nodes', '#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/storage',
+];
 
 for (const [size, viewport] of Object.entries(sizes)) {
-  clusterTest(`readable on a ${size}, in both themes and languages`, { viewport, world: () => homeCluster(false, true) }, async (page) => {
+  clusterTest(`readable on a ${size}, in both themes and languages`, { viewport, world: () => withProjects(homeCluster(false, true), 2) }, async (page) => {
     for (const scheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme: scheme, reducedMotion: 'reduce' });
       for (const route of routes) {
         await page.evaluate((hash) => { location.hash = hash; }, route);
-        await page.locator('main h2').first().waitFor();
+        await page.locator('main :is(h2, .editor, .confirm-form)').first().waitFor();
+        await page.locator('.loading').first().waitFor({ state: 'detached' });
         assert.deepEqual(await findViolations(page), [], `${scheme} ${route}`);
       }
       await page.evaluate(() => { location.hash = '#/service/s-tienda'; });
@@ -71,7 +75,7 @@ for (const [size, viewport] of Object.entries(sizes)) {
       await page.locator('[id="resources.limitMemory"]').fill('much');
       assert.deepEqual(await findViolations(page), [], `${scheme}, the form`);
       await page.locator('.action-dialog .buttons button').first().click();
-      await page.locator('.bar button').first().click(); // Use the other language for the next theme.
+      await page.locator('[data-key=language]').click(); // Use the other language for the next theme.
     }
   });
 }

@@ -193,7 +193,7 @@ clusterTest('a service is created in global mode and as a job', {}, async (page,
   await waitUntil('one on each', () => Promise.resolve(tasksOf(world, 'espejo').length), (n) => n === world.nodes.size);
   await dialog(page).waitFor({ state: 'detached' }); // The UI opens the new service once it is created.
 
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await create();
   await page.getByRole('textbox', { name: 'Image' }).fill('copia:1');
   await page.getByText('More settings').click();

@@ -49,11 +49,11 @@ clusterTest('the verdicts decide the summary, and containers appear on their nod
   await page.locator('.notice', { hasText: 'redis is down' }).click();
   await page.locator('.verdict', { hasText: closedPort.Message }).waitFor();
   await node.locator('.card.is-fail', { hasText: 'crash loop' }).click();
-  await page.locator('.detail').getByText('panal logs blog-web-1').waitFor();
-  assert.equal(await page.locator('.action-bar, .log').count(), 0);
-  await page.getByRole('link', { name: 'Stacks' }).click();
-  await page.locator('.projects a', { hasText: 'blog' }).click();
-  await page.locator('.stack-panel').getByText(crashLoop.Message).waitFor();
+  await page.locator('.action-bar').getByRole('button', { name: 'Restart' }).click();
+  await page.locator('.action-dialog').getByText('panal restart --node nas blog-web-1').waitFor();
+  await page.getByRole('link', { name: 'Projects' }).click();
+  await page.getByRole('link', { name: 'blog', exact: true }).click();
+  await page.locator('tr', { hasText: 'blog-web-1' }).getByText(crashLoop.Message).waitFor();
 });
 
 clusterTest('the summary is not healthy without a current status, and a service has its verdict without one', { allowedErrors: /status of (403|503)/ }, async (page, world) => {

@@ -17,10 +17,10 @@ function withRoutes() {
   return world;
 }
 
-const table = (page: Page) => page.locator('.resources section', { hasText: 'HTTP routes' });
+const table = (page: Page) => page.locator('.page section', { hasText: 'HTTP routes' });
 const cell = (page: Page, name: string, heading: string) => table(page).locator('tr', { hasText: name }).locator(`td[data-head="${heading}"]`);
 
-clusterTest('a route shows its link, nodes and certificate, and then what is wrong with it', { hash: '#/stock', world: withRoutes }, async (page, world) => {
+clusterTest('a route shows its link, nodes and certificate, and then what is wrong with it', { hash: '#/sites', world: withRoutes }, async (page, world) => {
   assert.equal(await cell(page, 'shop.example.org', 'Route').getByRole('link').getAttribute('href'), 'https://shop.example.org/api');
   assert.equal(await cell(page, 'shop.example.org', 'Certificate').innerText(), 'ACME expires 2030-03-04');
   assert.equal(await cell(page, '*.example.org', 'Route').getByRole('link').count(), 0);

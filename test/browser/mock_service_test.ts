@@ -48,7 +48,7 @@ clusterTest('registry credentials are sent only on request', {}, async (page, wo
   await dialog(page).waitFor({ state: 'detached' });
   assert.deepEqual(world.logins, ['registro.casa:5000/api:3.3']);
 
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('registro.casa:5000/fotos:1');
   await page.getByRole('button', { name: 'Create fotos' }).click();
@@ -153,11 +153,13 @@ clusterTest('a terminal opens in a task', {}, async (page) => {
   await screen.getByText('/ #').first().waitFor();
 });
 
-clusterTest('the Resources tab lists images, networks and secrets', { hash: '#/stock' }, async (page) => {
+clusterTest('images, networks and secrets are listed with their users', { hash: '#/storage/images' }, async (page) => {
   const row = (text: string) => page.locator('tr', { hasText: text });
   assert.match(await row('postgres:16.4').innerText(), /laptop-ana\s+postgres/);
   assert.match(await row('agente:1.1').innerText(), /every node/);
+  await page.evaluate(() => { location.hash = '#/settings/networks'; });
   assert.match(await row('interna').innerText(), /overlay\s+10\.0\.1\.0\/24\s+tienda, api/);
+  await page.getByRole('link', { name: 'Secrets and configs' }).click();
   await row('db-password').waitFor();
 });
 
@@ -175,8 +177,9 @@ clusterTest('a service is created from the short form', {}, async (page) => {
 clusterTest('an engine without a swarm shows its containers, and stops and starts them', { world: standaloneEngine }, async (page) => {
   await page.locator('.health-summary', { hasText: 'This node is not in a swarm' }).waitFor();
   const names = await page.locator('.node .card .name').allInnerTexts();
-  assert.deepEqual(names.map((name) => name.replace('\n', '')), ['db.1', 'pruebas', 'web.1', 'web.2']);
+  assert.deepEqual(names.map((name) => name.replace('\n', '')), ['blog-db-1', 'pruebas', 'blog-web-1', 'blog-web-2']);
   await open(page, 'web');
+  await page.locator('.meta').getByText('Compose project blog').waitFor();
   await act(page, 'Stop');
   await dialog(page).getByText('panal compose --project-name blog stop web').waitFor();
   await dialog(page).getByRole('button', { name: 'Stop' }).click();

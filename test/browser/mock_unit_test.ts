@@ -9,10 +9,12 @@ import { joinShellWords, splitShellWords } from '../../ui/src/form/arguments';
 import { parseBytes, formatBytes, parseDuration, formatDuration } from '../../ui/src/form/units';
 import { changedSections, draftOf, flagsOf, rebaseDraft, applyDraft } from '../../ui/src/form/draft';
 import { defaultServiceName, parsePort, surplusTasks } from '../../ui/src/actions/action';
+import { commitUrl } from '../../ui/src/projects/commit_url';
+import { editOf, emptyDraft, mentionedVariables, withFiles, withUploads } from '../../ui/src/projects/draft';
 import { LogReader, mergeLines } from '../../ui/src/service/log_lines';
-import { type Shape, cardsOf, retentionSeconds } from '../../ui/src/state/cards';
-import type { NodeRow, TaskRow } from '../../ui/src/state/rows';
-import { type Verdict, withVerdict } from '../../ui/src/state/verdict';
+import { cardsOf, retentionSeconds, withVerdict } from '../../ui/src/state/cards';
+import type { NodeRow, Shape, TaskRow } from '../../ui/src/state/rows';
+import type { Verdict } from '../../ui/src/state/verdict';
 
 const now = 1_000_000;
 const nodes: Record<string, NodeRow> = { a: { id: 'a', name: 'a', state: 'ready' }, b: { id: 'b', name: 'b', state: 'ready' }, dead: { id: 'dead', name: 'dead', state: 'down' } };
@@ -173,4 +175,32 @@ void test('rebasing a draft keeps both local and concurrent changes', () => {
   assert.deepEqual([rebased.concurrentChanges, changedSections(rebased)], [['placement', ''], ['labels']]);
   assert.deepEqual(applyDraft(rebased, theirs), { ...theirs, Labels: { a: '1' } });
   assert.equal(rebaseDraft(mine, service(structuredClone(spec))).concurrentChanges, undefined, 'only the version changed');
+});
+
+void test('an edit of a project sends only its changed files, with the version from which it has started', () => {
+  const stored = (Version: string) => ({ Files: [{ Name: 'compose.yaml', Text: Version, Version }, { Name: '.env', Text: 'A=1', Version: 'e' }], Variables: { TAG: '1' } });
+  const first = withFiles(stored('v1'), { files: [], variables: { TAG: '', NEW: '', KEY: 'k' } }, [{ Name: 'compose.yaml', Text: 'mine' }]);
+  const second = withFiles(stored('v2'), first, [{ Name: 'compose.yaml', Text: 'mine too' }]);
+  assert.deepEqual(editOf(stored('v2'), second), { Files: [{ Name: 'compose.yaml', Version: 'v1', Text: 'mine too' }], Variables: { KEY: 'k' }, RemovedVariables: ['TAG'] });
+  assert.deepEqual(withFiles(stored('v1'), first, [{ Name: 'compose.yaml', Text: 'v1' }]).files, []);
+  assert.equal(editOf({ ...stored('v1'), Exported: true }, emptyDraft).Files?.length, 2, 'a stack needs all files');
+});
+
+void test('an upload becomes the Compose file of a new project, unless that has one', () => {
+  const names = (draft: typeof emptyDraft) => draft.files.map(({ Name }) => Name);
+  const blog = withUploads({}, emptyDraft, [{ Name: 'blog.yml', Text: 'a' }]);
+  assert.deepEqual(names(blog), ['compose.yaml']);
+  assert.deepEqual(names(withUploads({}, blog, [{ Name: 'prometheus.yml', Text: 'b' }])), ['compose.yaml', 'prometheus.yml']);
+  assert.deepEqual(names(withUploads({}, blog, [{ Name: '.env', Text: '' }, { Name: 'docker-compose.yml', Text: 'c' }])), ['compose.yaml', '.env']);
+});
+
+void test('the variables of a Compose file are found with their defaults', () => {
+  const Text = 'a: ${TAG:-1} $PORT $$HOME $${PATH} ${KEY:?needed}\n  # ${OLD}';
+  assert.deepEqual([...mentionedVariables([{ Name: 'compose.yaml', Text }, { Name: 'run.sh', Text: '$X' }])], [['TAG', '1'], ['PORT', ''], ['KEY', '']]);
+});
+
+void test('a commit links to the web address of its repository', () => {
+  const addresses = ['https://git.example.org/me/home.git#main:apps/*', 'git@git.example.org:me/home.git', 'ssh://git@git.example.org:2222/me/home'];
+  assert.deepEqual([...new Set(addresses.map((address) => commitUrl(address, 'abc')))], ['https://git.example.org/me/home/commit/abc']);
+  assert.deepEqual(['javascript:alert(1)', 'git://example.org/a', 'me@nas:/srv/home.git'].map((address) => commitUrl(address, 'abc')), ['', '', '']);
 });

@@ -18,7 +18,7 @@ function withVolumes() {
   return world;
 }
 
-const row = (page: Page, name: string) => page.locator('.resources section', { hasText: 'Cluster volumes' }).locator('tr:not(.asked)', { hasText: name });
+const row = (page: Page, name: string) => page.locator('.page section', { hasText: 'Cluster volumes' }).locator('tr:not(.asked)', { hasText: name });
 const cell = (page: Page, name: string, heading: string) => row(page, name).locator(`td[data-head="${heading}"]`);
 
 clusterTest('a cluster volume shows its primary, replicas and lag, and follows their changes', { hash: '#/stock', world: withVolumes }, async (page, world) => {
@@ -50,7 +50,7 @@ function withBackups() {
   return world;
 }
 
-clusterTest('an admin starts a backup, and restores a volume from a chosen date', { hash: '#/stock', world: withBackups, timezoneId: 'UTC', allowedErrors: /409.*restore-volume/ }, async (page) => {
+clusterTest('an admin starts a backup, and restores a volume from a chosen date', { hash: '#/storage/backups', world: withBackups, timezoneId: 'UTC', allowedErrors: /409.*restore-volume/ }, async (page) => {
   const section = page.locator('.backups');
   const click = (name: string) => section.getByRole('button', { name }).click();
   await click('Back up now');

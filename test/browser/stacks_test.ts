@@ -1,7 +1,8 @@
 // Tests creating, correcting, updating, opening and removing a stack on a real node.
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
-import { pageSuite, waitUntil } from './browser';
+import type { Page } from 'playwright-core';
+import { editor, editorText, goTo, pageSuite, waitUntil } from './browser';
 import { type Opened, enterCode, lab, runPanal, startUi } from './lab';
 
 const timeoutMs = 120_000;
@@ -21,6 +22,8 @@ const file = `services:
     environment: [PASSWORD, "SALUDO=\${SALUDO}"]
 `;
 const fileWithState = `services:
+  web:
+    image: saludos:1
   db:
     image: saludos:1
     stop_signal: KILL
@@ -36,34 +39,46 @@ volumes: {data: {labels: {tier: db}}}
 const docker = (...args: string[]): string => runPanal('--host', `unix:///var/lib/panal-lab/${engineLab}/node1/docker.sock`, ...args);
 const curl = () => lab(engineLab, 'exec', 'switch', 'curl', '-s', 'http://10.88.0.1:3000/');
 
+const service = (page: Page, name: string) => page.locator('tr', { hasText: `tienda_${name}` });
+const openTab = (page: Page, name: string) => page.locator('.page-tabs').getByRole('link', { name }).click();
+
+async function deploy(page: Page): Promise<void> {
+  await page.locator('.steps').getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('button', { name: 'Deploy tienda' }).click();
+  await page.getByRole('heading', { name: /^(Deployed|Nothing has changed)$/ }).waitFor({ timeout: timeoutMs });
+}
+
 step('a typo is located and a correction is suggested', async (page) => {
   await enterCode(page, opened?.code ?? '');
-  await page.getByRole('link', { name: 'Stacks' }).click();
+  await page.getByRole('link', { name: 'New project' }).click();
+  await page.getByLabel('Runs on').selectOption('swarm');
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
-  await page.getByRole('textbox', { name: 'Compose file' }).fill(file);
-  assert.match(await page.locator('.fault').innerText(), /Line 3, column 5\s+.*'imagee' not allowed \(did you mean image\?\)/);
+  await editor(page).fill(file);
+  assert.match(await page.locator('.fault').innerText(), /compose.yaml, line 3, column 5\s+.*'imagee' not allowed \(did you mean image\?\)/);
 });
 
 step('the corrected file deploys once its variable is set', async (page) => {
-  await page.getByRole('textbox', { name: 'Compose file' }).fill(file.replace('imagee', 'image'));
+  await editor(page).fill(file.replace('imagee', 'image'));
   await page.getByText('These variables need a value: SALUDO.').waitFor();
   await page.getByRole('textbox', { name: 'SALUDO' }).fill('hola');
   await page.getByRole('button', { name: 'Deploy tienda' }).click();
-  await page.getByText('Creating service tienda_web').waitFor();
-  await waitUntil('it runs', () => page.locator('.beside .service .count').innerText(), (text) => text === '1/1', timeoutMs);
+  await service(page, 'web').getByText('swarm, 1 of 1').waitFor({ timeout: timeoutMs });
   assert.match(curl(), /Saludos/);
   assert.equal(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Env}}', 'tienda_web').trim(), '[PASSWORD SALUDO=hola]');
-  await page.getByText('No changes, unless').waitFor();
+  await openTab(page, 'Source');
+  await page.getByText('No changes.').waitFor();
 });
 
 step('a changed file shows its plan and updates the stack', async (page) => {
-  await page.getByRole('textbox', { name: 'Compose file' }).fill(`${file.replace('imagee: saludos:1', 'image: saludos:2')}    deploy: {replicas: 2}\n`);
+  await editor(page).fill(`${file.replace('imagee: saludos:1', 'image: saludos:2')}    deploy: {replicas: 2}\n`);
   await page.locator('.beside').getByText('saludos:1 → saludos:2').waitFor();
-  await page.getByRole('button', { name: 'Update tienda' }).click();
-  await waitUntil('two run', () => page.locator('.beside .service').innerText(), (text) => /web 2\s+2\/2/.test(text), timeoutMs);
+  await deploy(page);
+  await openTab(page, 'Services');
+  await waitUntil('two run', () => service(page, 'web').innerText(), (text) => /2 of 2\s+saludos:2/.test(text), timeoutMs);
 });
 
 step('the history shows what a revision has changed, and rolls back', async (page) => {
+  await openTab(page, 'Revisions');
   const history = page.locator('.revisions');
   await history.getByRole('button', { name: /^Revision 2/ }).click();
   await history.getByText('saludos:1 → saludos:2').waitFor();
@@ -73,6 +88,7 @@ step('the history shows what a revision has changed, and rolls back', async (pag
   await history.getByText('Volumes keep their current data.').waitFor();
   await history.getByRole('button', { name: 'Roll back', exact: true }).click();
   await history.getByText('current, returned to 1').waitFor();
+  await page.getByRole('heading', { name: 'Rolled back' }).waitFor({ timeout: timeoutMs });
   assert.match(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'tienda_web'), /^saludos:1/);
 });
 
@@ -83,67 +99,60 @@ step('a user with the role read gets no controls', async (page) => {
   await reader.goto(page.url());
   await reader.getByRole('button', { name: /^Revision 2/ }).click();
   await reader.getByText('saludos:1 → saludos:2').waitFor();
-  assert.equal(await reader.getByRole('button', { name: /Roll back|Remove|Update|Open the running stack/ }).count(), 0);
-  await reader.getByRole('link', { name: 'Resources' }).click();
-  await reader.getByRole('heading', { name: /^Images/ }).waitFor();
-  assert.equal(await reader.locator('.resources button').count(), 0);
+  assert.equal(await reader.getByRole('button', { name: /Roll back|Remove|Restart|Stop/ }).or(reader.getByRole('link', { name: 'Source' })).count(), 0);
+  for (const hash of ['#/storage/images', '#/settings/networks']) {
+    await goTo(reader, hash);
+    await reader.locator('td', { hasText: /saludos|ingress/ }).first().waitFor();
+    assert.equal(await reader.locator('.page button:not(th button)').count(), 0);
+  }
   await reader.close();
 });
 
 step('the running stack opens in the editor, and deploying that text changes nothing', async (page) => {
-  const editor = page.getByRole('textbox', { name: 'Compose file' });
-  const open = async () => {
-    await page.getByRole('button', { name: 'Open the running stack' }).click();
-    await page.getByRole('button', { name: 'Replace text' }).click();
-    await page.getByText('This file was generated from the running services.').waitFor();
-  };
-  const update = async () => {
-    await page.getByRole('button', { name: 'Update tienda' }).click();
-    await page.getByRole('heading', { name: 'Deployed' }).waitFor();
-  };
+  await openTab(page, 'Source');
   const readState = () => ({
     specs: docker('service', 'inspect', '--format', '{{json .Spec}}', 'tienda_web', 'tienda_db').trim().split('\n').map((line): unknown => JSON.parse(line)),
     tasks: docker('service', 'ps', '--quiet', 'tienda_db'),
     revisions: docker('stack', 'history', '--quiet', 'tienda'),
     objects: [docker('secret', 'inspect', 'tienda_key'), docker('config', 'inspect', 'tienda_settings'), docker('volume', 'inspect', 'tienda_data')],
   });
-  await editor.fill(fileWithState);
+  await editor(page).fill(fileWithState);
   await page.getByLabel('KEY', { exact: true }).fill('secret');
-  await update();
-  await page.locator('.beside .service', { hasText: /^db/ }).getByText('1/1').waitFor({ timeout: timeoutMs });
+  await deploy(page);
   const before = readState();
 
-  await open();
+  await page.getByRole('button', { name: 'Discard the edits' }).click();
+  await page.getByText('this one was generated from the running services.').waitFor();
   await page.getByText('db, web', { exact: true }).waitFor();
-  await page.getByText('No changes, unless').waitFor();
-  assert.equal(await editor.inputValue(), docker('stack', 'export', 'tienda'));
+  await page.getByText('No changes.').waitFor();
+  assert.equal(await editorText(page), docker('stack', 'export', 'tienda'));
   assert.equal(await page.locator('.beside').getByRole('alert').count(), 0);
-  await update();
+  await deploy(page);
   assert.deepEqual(readState(), before);
 
   docker('service', 'update', '--detach', '--oom-score-adj', '5', 'tienda_db');
-  await open();
+  await page.reload();
   assert.match(await page.locator('.beside').getByRole('alert').innerText(), /cannot express[^]*oom_score_adj 5/);
 });
 
 step('the stack is removed with its network', async (page) => {
-  await page.getByRole('button', { name: 'Remove the stack' }).click();
-  await page.locator('.confirm-form').getByText('tienda_default').waitFor();
-  await page.getByRole('button', { name: 'Remove stack' }).click();
-  await page.getByText('No stacks yet.').waitFor();
+  await page.getByRole('button', { name: 'Remove', exact: true }).click();
+  await page.locator('.confirm-form').getByText(/networks, secrets and configs: tienda_/).waitFor();
+  await page.getByRole('button', { name: 'Remove tienda' }).click();
+  await page.getByText('No projects yet.').waitFor();
   assert.equal(docker('service', 'ls', '--quiet').trim(), '');
   assert.ok(!docker('network', 'ls').includes('tienda'));
 });
 
 step('a secret, a network and a volume are created and removed', async (page) => {
-  await page.getByRole('link', { name: 'Resources' }).click();
-  for (const kind of ['secret', 'network', 'volume']) {
+  for (const [kind, hash] of Object.entries({ secret: '#/settings/secrets', network: '#/settings/networks', volume: '#/storage' })) {
+    await goTo(page, hash);
     await page.getByRole('button', { name: `New ${kind}` }).click();
     const form = page.getByRole('form', { name: `New ${kind}` });
     await form.getByRole('textbox', { name: 'Name' }).fill(`mi-${kind}`);
     if (kind === 'secret') await form.getByRole('textbox', { name: 'Content' }).fill('clave');
     await form.getByRole('button', { name: `Create mi-${kind}` }).click();
-    const row = page.locator('.resources tr:not(.asked)', { hasText: `mi-${kind}` });
+    const row = page.locator('.page tr:not(.asked)', { hasText: `mi-${kind}` });
     await row.waitFor();
     assert.ok(docker(kind, 'ls').includes(`mi-${kind}`));
     await row.getByRole('button', { name: /^Remove/ }).click();
@@ -160,12 +169,14 @@ step('a backup is taken, and a volume is restored from it', async (page) => {
   const click = (name: string) => section.getByRole('button', { name }).click({ timeout: timeoutMs });
   mkdirSync(target);
   docker('volume', 'prune', '--all', '--force');
-  docker('backup', 'target', target, '--keep', 'all');
   shell('echo uno > /v/nota');
+  docker('backup', 'target', target, '--keep', 'all');
+  await openTab(page, 'Backups');
   await click('Back up now');
   await click('Start the backup');
   await section.getByText('is complete, with').waitFor({ timeout: timeoutMs });
 
+  docker('backup', 'now'); // Setting the target has started a backup too, so another one may still be running.
   shell('echo dos > /v/nota');
   await click('Restore a volume');
   await section.locator('select').nth(1).selectOption({ index: 1 }, { timeout: timeoutMs });

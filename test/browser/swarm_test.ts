@@ -1,7 +1,7 @@
 // Tests the cluster view on real nodes. Each test continues from the state that the previous one left.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { pageSuite, waitUntil } from './browser';
+import { goTo, pageSuite, waitUntil } from './browser';
 import { type Opened, enterCode, lab, startUi } from './lab';
 import { type Shifts, watchShifts } from './layout_shifts';
 
@@ -46,6 +46,7 @@ const waitUntilHealthy = (page: Page) => waitUntil('all is well', () => headline
 
 step('the access code signs in to a real cluster', async (page) => {
   await enterCode(page, opened?.code ?? '');
+  await page.getByRole('link', { name: 'Nodes' }).click();
   await waitUntil('four nodes', () => page.locator('.node').count(), (n) => n === 4);
   await waitUntilHealthy(page);
   shifts = await watchShifts(page);
@@ -148,7 +149,7 @@ const tasksNow = () => inNode('node1', "panal service ps notes --filter desired-
 step('a service is created with a volume, a limit and a constraint in a small window', async (page) => {
   await page.setViewportSize(halfScreen);
   const before = await shifts();
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('notes');
@@ -231,7 +232,7 @@ step('the displayed command produces the same spec as the form', async (page) =>
   const choose = (id: string, label: string) => page.locator(`[id="${id}"]`).selectOption({ label });
   const add = (what: string) => page.getByRole('button', { name: `Add a ${what}` }).click();
 
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('form');
@@ -291,7 +292,7 @@ step('the displayed command produces the same spec as the form', async (page) =>
 });
 
 step('a job completes, and a global service runs on every node', async (page) => {
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('count');
@@ -305,7 +306,7 @@ step('a job completes, and a global service runs on every node', async (page) =>
   await waitUntil('three have ended', () => running(page), (text) => text === 'Tasks 3 of 3 completed', timeoutMs);
   inNode('node1', 'docker service rm count');
 
-  await page.evaluate(() => { location.hash = '#/'; });
+  await page.evaluate(() => { location.hash = '#/nodes'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('each');
@@ -336,20 +337,21 @@ step('a node keeps its labels through promotion and demotion', async (page) => {
   await page.locator('.action-bar').getByRole('button', { name: 'Pause' }).waitFor();
 });
 
-step('the Resources tab lists images with their nodes, and networks', async (page) => {
-  await page.getByRole('link', { name: 'Resources' }).click();
+step('images are listed with their nodes, and so are networks', async (page) => {
+  await goTo(page, '#/storage/images');
   const nodes = page.locator('tr', { hasText: 'saludos:1' }).locator('td[data-head=Nodes]');
   await waitUntil('who has it', () => nodes.allInnerTexts(), (all) => /every node|node1.*node2.*node3.*node4/s.test(all.sort().join(' ')));
+  await goTo(page, '#/settings/networks');
   await page.locator('tr', { hasText: 'ingress' }).first().waitFor();
 });
 
 step('a real cluster volume is created, replicated and removed', async (page) => {
-  await page.getByRole('link', { name: 'Resources' }).click();
+  await page.getByRole('link', { name: 'Storage' }).click();
   await page.getByRole('button', { name: 'New volume' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('ledger');
   await page.getByRole('textbox', { name: 'Driver', exact: true }).fill('panal');
   await page.getByRole('button', { name: 'Create ledger' }).click();
-  const row = page.locator('.resources section', { hasText: 'Cluster volumes' }).locator('tr:not(.asked)', { hasText: 'ledger' });
+  const row = page.locator('.page section', { hasText: 'Cluster volumes' }).locator('tr:not(.asked)', { hasText: 'ledger' });
   await waitUntil('it has a replica', () => row.innerText(), (text) => /Healthy.*node1\s+node\d \d+ s behind/s.test(text), timeoutMs);
   await row.getByRole('button').click();
   await page.locator('.confirm-form .go').click();
@@ -359,8 +361,7 @@ step('a real cluster volume is created, replicated and removed', async (page) =>
 step('an image is removed from the connected node, and unused ones are pruned', async (page) => {
   const names = () => inNode('node1', "docker images --format '{{.Repository}}:{{.Tag}}'").split('\n').sort();
   inNode('node1', 'docker commit $(docker create saludos:1) spare:1 && docker tag spare:1 spare:2');
-  await page.getByRole('link', { name: 'Cluster' }).click();
-  await page.getByRole('link', { name: 'Resources' }).click();
+  await page.getByRole('link', { name: 'Images' }).click();
   await page.getByRole('button', { name: 'Pull an image' }).click();
   await page.locator('.confirm-form input').fill('127.0.0.1:1/spare'); // No registry listens there.
   await page.locator('.confirm-form .go').click();
@@ -373,6 +374,6 @@ step('an image is removed from the connected node, and unused ones are pruned', 
   await page.getByRole('button', { name: 'Remove unused' }).click();
   await page.locator('.confirm-form', { hasText: 'saludos:2' }).getByText(/^This frees at least \d/).waitFor();
   await page.locator('.confirm-form .go').click();
-  await page.getByRole('status').getByText(/freed on node1/).waitFor();
+  await page.getByRole('status').getByText(/freed/).waitFor();
   assert.deepEqual(names().filter((name) => name !== 'saludos:3'), ['saludos:1']); // The failed task's container still uses saludos:3.
 });

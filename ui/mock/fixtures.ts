@@ -87,6 +87,21 @@ function withRunningCounts(world: World): World {
   return world;
 }
 
+const projectNames = ['immich', 'jellyfin', 'nextcloud', 'paperless', 'forgejo', 'vaultwarden', 'mealie', 'grafana', 'wiki', 'shop'];
+
+/** Adds `count` stacks with two services and a site each. */
+export function withProjects(world: World, count: number): World {
+  for (let i = 0; i < count; i += 1) {
+    const stack = `${projectNames[i % projectNames.length]}${i < projectNames.length ? '' : `-${Math.floor(i / projectNames.length) + 1}`}`;
+    for (const [name, image] of [['web', `${stack}:2.4`], ['db', 'postgres:16.4']] as const) world.create({ name: `${stack}_${name}`, stack, mode: 'replicated', image, wanted: 1 });
+    world.resources.ingress.Routes.push({
+      Host: `${stack}.example.org`, Path: '/', Label: 'panal.ingress', Service: `${stack}_web`, ServiceID: '', Tasks: 1, ServingNodes: 5, ExpectedNodes: 5,
+      Certificate: 'acme', Expires: '2030-03-04T05:06:07Z', Error: '', CertificateError: '',
+    });
+  }
+  return world;
+}
+
 /** An engine outside a swarm, with a Compose project and a standalone container. */
 export function standaloneEngine(): World {
   const world = new World('', true);

@@ -20,8 +20,8 @@ const idOf = (name: string): string => `sha256:${Buffer.from(name).toString('hex
 export class Images {
   /** The sizes of the images that only the local node has, keyed by name. */
   private readonly localOnly = new Map([['postgres:15.8', 431_000_000], ['registro.casa:5000/tienda:1.7.0', 96_000_000]]);
-  /** Images that were removed from the local node but remain on others. */
-  private readonly removedLocally = new Set<string>();
+  /** The images that were removed from a node, as "NODE NAME". */
+  private readonly removed = new Set<string>();
 
   constructor(private readonly world: World) {}
 
@@ -32,15 +32,17 @@ export class Images {
   private rows(): Row[] {
     const all = new Map<string, Set<string>>([...this.localOnly.keys()].map((name) => [name, new Set([this.localNode])]));
     for (const task of this.world.tasks.values()) {
-      if (!task.image || !task.node || (task.node === this.localNode && this.removedLocally.has(task.image))) continue;
+      if (!task.image || !task.node || this.removed.has(`${task.node} ${task.image}`)) continue;
       all.set(task.image, (all.get(task.image) ?? new Set()).add(task.node));
     }
     return [...all].map(([name, nodes]) => ({ id: idOf(name), tags: [name], size: this.localOnly.get(name) ?? 20_000_000 * (1 + (name.length % 9)), created: this.world.now() - 90_000 * name.length, nodes: [...nodes] }));
   }
 
-  private containers(): object[] {
-    const local = [...this.world.tasks.values()].filter((task) => task.node === this.localNode && task.wanted === 'running');
-    return local.map((task) => ({ Names: [`/${task.id}`], Labels: { 'com.docker.swarm.service.name': this.world.services.get(task.service)?.name }, ImageID: idOf(task.image ?? '') }));
+  private containers(node: string): object[] {
+    const tasks = [...this.world.tasks.values()].filter((task) => task.node === node && task.wanted === 'running');
+    return tasks.map(({ id, service, image = '' }) => ({
+      Id: id, Names: [`/${id}`], Image: image, ImageID: idOf(image), State: 'running', Status: 'Up 2 hours', Labels: { 'com.docker.swarm.service.name': this.world.services.get(service)?.name },
+    }));
   }
 
   private prune(): MockResponse {
@@ -49,14 +51,20 @@ export class Images {
     return { status: 200, body: { SpaceReclaimed: freed } };
   }
 
-  handle(method: string, path: string): MockResponse | null {
-    if (path === '/containers/json') return { status: 200, body: this.containers() };
+  private previewPrune(node: string): object {
+    const unused = node === this.localNode ? [...this.localOnly] : [];
+    return { Images: unused.map(([name]) => ({ Id: idOf(name), Tags: [name] })), Untagged: [], ReclaimableBytes: unused.reduce((sum, [, size]) => sum + size, 0) };
+  }
+
+  handle(method: string, path: string, node: string): MockResponse | null {
+    if (path === '/containers/json') return { status: 200, body: this.containers(node) };
     if (path === '/panal/images') return { status: 200, body: this.rows() };
-    if (path === '/system/df') return { status: 200, body: { Images: [...this.localOnly].map(([name, Size]) => ({ Id: idOf(name), RepoTags: [name], Size, SharedSize: 0, Containers: 0 })) } };
+    if (path === '/images/json') return { status: 200, body: this.rows().filter(({ nodes }) => nodes.includes(node)).map(({ id, tags }) => ({ Id: id, RepoTags: tags })) };
+    if (path === '/panal/image-prune-preview') return { status: 200, body: this.previewPrune(node) };
     if (path === '/images/prune') return this.prune();
     if (method !== 'DELETE' || !path.startsWith('/images/')) return null;
     const name = decodeURIComponent(path.slice('/images/'.length));
-    if (!this.localOnly.delete(name)) this.removedLocally.add(name);
+    if (!this.localOnly.delete(name)) this.removed.add(`${node} ${name}`);
     return { status: 200, body: [{ Untagged: name }] };
   }
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { serveProxy } from './proxy';
-import { standaloneEngine, largeCluster, homeCluster, failTasksContinuously } from './fixtures';
+import { standaloneEngine, largeCluster, homeCluster, failTasksContinuously, withProjects } from './fixtures';
 import { MockLab } from './lab';
 import { code, serve } from './server';
 
@@ -11,6 +11,7 @@ const { values } = parseArgs({
     port: { type: 'string', default: '8099' },
     nodes: { type: 'string' },
     tasks: { type: 'string' },
+    projects: { type: 'string', default: '3' },
     changes: { type: 'string' },
     well: { type: 'boolean', default: false },
     alone: { type: 'boolean', default: false },
@@ -27,7 +28,7 @@ async function start(): Promise<void> {
     return console.log(`${url}  proxying to ${values.behind}`);
   }
   const nodes = Number(values.nodes ?? 0);
-  const fixture = values.alone ? standaloneEngine() : homeCluster(values.well, values.still);
+  const fixture = values.alone ? standaloneEngine() : withProjects(homeCluster(values.well, values.still), Number(values.projects));
   const world = nodes ? largeCluster(nodes, Number(values.tasks ?? 10 * nodes), values.still) : fixture;
   if (values.changes) failTasksContinuously(world, Number(values.changes));
   const { url } = await serve(world, built, port, new MockLab(), values.viewer);

@@ -1,8 +1,10 @@
 // A mock of the Docker API routes and Panal extensions that the web UI uses.
 import type { WebSocket } from 'ws';
 import type { ServiceSpec } from '../src/actions/spec';
+import { historyOf } from './history';
 import { handleNode } from './nodes';
 import { handlePaths } from './paths';
+import { summaryOf } from './projects';
 import { createService, handleService, serviceBody } from './services';
 import { shell } from './shell';
 import { statusOf, verdictsOf } from './status';
@@ -15,14 +17,34 @@ export interface MockResponse {
 
 const notFound = (what: string): MockResponse => ({ status: 404, body: { message: `${what} not found` } });
 
-export function handleRequest(world: World, method: string, path: string, query: URLSearchParams, body: unknown): MockResponse {
+const fixedBodies: Record<string, unknown> = {
+  '/panal/whoami': { Role: 'admin' },
+  '/panal/users': [{ Name: 'ana', Role: 'admin', Password: true }, { Name: 'ci', Role: 'deploy', Stacks: ['tienda'] }],
+  '/panal/web': { Enabled: false },
+  '/panal/alerts': { Channels: [], Open: [] },
+  '/panal/git': { Sources: [], Projects: [] },
+  '/panal/audit': { Entries: [{ Time: '2026-03-01T03:00:00Z', User: 'ci', Action: 'service update', Object: 'api', Result: 'denied' }], Warnings: [] },
+  '/panal/volume-usage': [{ Name: 'datos', SizeBytes: 41_000_000 }],
+};
+
+/** Splits a path into the node that it addresses, by default the connected one, and the rest. */
+function splitNode(world: World, path: string): [node: string, path: string] {
+  const [, node = [...world.nodes.keys()][0] ?? '', rest = path] = /^\/panal\/nodes\/([^/]+)\/engine(.*)$/.exec(path) ?? [];
+  return [node, rest];
+}
+
+export function handleRequest(world: World, method: string, fullPath: string, query: URLSearchParams, body: unknown): MockResponse {
+  const [addressed, path] = splitNode(world, fullPath);
+  if (Object.hasOwn(fixedBodies, path)) return { status: 200, body: fixedBodies[path] };
+  if (path === '/panal/projects/summary') return { status: 200, body: summaryOf(world, query.get('name')) };
+  if (path.startsWith('/panal/history/')) return { status: 200, body: historyOf(world, path.slice('/panal/history/'.length), query) };
+  if (path.includes('/deployments/')) return { status: 200, body: { Result: 'succeeded' } };
   if (path === '/services') return { status: 200, body: [...world.services.values()].map((item) => serviceBody(world, item)) };
-  if (path === '/panal/whoami') return { status: 200, body: { Role: 'admin' } };
   if (path.startsWith('/panal/stacks/')) return { status: 200, body: { Revisions: [] } };
   if (path === '/panal/status') return { status: world.statusCode, body: statusOf(world) };
   if (path.startsWith('/panal/services/')) return { status: 200, body: verdictsOf(world).find(({ ID }) => path === `/panal/services/${ID}/verdict`) };
   if (path === '/panal/paths') return handlePaths(world, query.get('node') ?? '');
-  const handled = world.images.handle(method, path) ?? world.resources.handle(method, path, query, body, world);
+  const handled = world.images.handle(method, path, addressed) ?? world.resources.handle(method, path, query, body, world);
   if (handled) return handled;
   if (path.startsWith('/distribution/')) return { status: 200, body: { Descriptor: { digest: `sha256:${'0'.repeat(64)}` } } };
   const [, kind = '', id = '', rest = ''] = /^\/(services|nodes|containers|exec|mock|panal)\/([^/]+)(\/.*)?$/.exec(decodeURIComponent(path)) ?? [];
@@ -83,7 +105,8 @@ function sendStats(world: World, service: string, node: string, socket: WebSocke
   socket.on('close', () => clearInterval(timer));
 }
 
-export function stream(world: World, path: string, query: URLSearchParams, socket: WebSocket): void {
+export function stream(world: World, fullPath: string, query: URLSearchParams, socket: WebSocket): void {
+  const [, path] = splitNode(world, fullPath);
   const logs = /^\/(?:services|containers)\/([^/]+)\/logs$/.exec(path);
   if (path === '/panal/changes') {
     const stop = world.listen((line) => socket.send(Buffer.from(`${JSON.stringify(line)}\n`)));

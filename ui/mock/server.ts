@@ -5,8 +5,8 @@ import { type IncomingMessage, type ServerResponse, createServer } from 'node:ht
 import { join } from 'node:path';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { MockLab } from './lab';
+import { runOperation } from './projects';
 import { handleRequest, stream } from './routes';
-import { handleStacks } from './stacks';
 import type { World } from './world';
 
 export const code = '12345678';
@@ -62,16 +62,16 @@ export function serve(world: World, built: string, port: number, lab = new MockL
         return credentials.code === code ? send(response, 200, { token }) : send(response, 403, { message: 'wrong code' });
       }
       const isLab = url.pathname.startsWith('/lab/');
-      const isStacks = url.pathname.startsWith('/stacks/');
-      if (!isLab && !isStacks && !url.pathname.startsWith('/engine/')) return sendFile(response, built, url.pathname, forViewers);
-      if (forViewers) return send(response, 403, { message: 'this address only shows the cluster' });
+      if (!isLab && !url.pathname.startsWith('/engine/')) return sendFile(response, built, url.pathname, forViewers);
+      if (forViewers && url.pathname !== '/engine/panal/status') return send(response, 403, { message: 'this address only shows the cluster' });
       if (request.headers['x-panal-session'] !== token) return send(response, 401, { message: 'no session' });
       const base = isLab ? '/lab' : '/engine';
       const method = request.method ?? 'GET';
       const path = url.pathname.slice(base.length);
       const body = await readBody(request);
       if (path === '/images/create' && !isLab) return await world.images.pull(url.searchParams.get('fromImage') ?? '', response);
-      if (isStacks) return handleStacks(world, url.pathname, body, (lines) => response.end(lines.map((line) => `${JSON.stringify(line)}\n`).join('')));
+      const [, project, action = ''] = /^\/panal\/projects\/(.+)\/(\w+)$/.exec(path) ?? [];
+      if (project) return void response.end(`${JSON.stringify({ Result: runOperation(world, project, action, body ?? {}) })}\n`);
       if (request.headers['x-panal-login']) world.logins.push(decodeURIComponent(String(request.headers['x-panal-login'])));
       const result = isLab ? lab.handle(method, path, url.searchParams, body) : handleRequest(world, method, path, url.searchParams, body);
       return send(response, result.status, result.body);

@@ -4,12 +4,12 @@ import type { StatusReport, Verdict } from '../src/state/verdict';
 import type { World } from './world';
 
 export function verdictsOf(world: World): Verdict[] {
-  const derived = [...world.services.values()].filter(({ mode }) => mode !== 'container').map(({ id, name, mode, image = '' }): Verdict => {
+  const derived = [...world.services.values()].filter(({ mode }) => mode !== 'container').map(({ id, name, mode, image = '', stack = '' }): Verdict => {
     const tasks = world.activeTasks(id).filter(({ node }) => !node || world.nodes.get(node)?.state === 'ready');
     const working = tasks.filter((task) => task.state === 'running').length;
     const isPending = tasks.some((task) => !task.node);
     return {
-      Type: isJob(mode) ? 'job' : 'service', ID: id, Name: name, Image: image, Working: working, Desired: tasks.length,
+      Type: isJob(mode) ? 'job' : 'service', ID: id, Name: name, Image: image, Group: stack, Working: working, Desired: tasks.length,
       State: isPending ? 'waiting' : working < tasks.length ? 'starting' : 'working', Message: isPending ? 'no node can run the task' : '',
     };
   });

@@ -1,11 +1,14 @@
 import '@xterm/xterm/css/xterm.css';
+import 'uplot/dist/uPlot.min.css';
 import './theme/tokens.css';
 import './theme/base.css';
 import './theme/app.css';
 import './cluster/cluster.css';
 import './service/service.css';
 import './form/form.css';
-import './stacks/stacks.css';
+import './theme/page.css';
+import './projects/projects.css';
+import './history/history.css';
 import './resources/resources.css';
 import './lab/lab.css';
 import { render } from 'preact';

@@ -5,11 +5,12 @@ import { type NodeRow, type ServiceRow, type TaskRow, isJob } from '../state/row
 import { type Draft, applyDraft } from '../form/draft';
 import { type Pairs, mapOf } from '../form/pairs';
 import { satisfiesConstraint } from './constraints';
-import type { Mode } from './mode';
 import { type Service, type ServiceSpec, hasSameTasks } from './spec';
 
+export type Mode = Exclude<ServiceRow['mode'], 'container'>;
+
 export type ServiceActionKind = 'create' | 'edit' | 'scale' | 'update' | 'rollback' | 'restart' | 'remove';
-/** Actions on the containers of an engine outside a swarm. */
+/** Actions on containers that are not tasks. */
 export type ContainerActionKind = 'start' | 'stop' | 'again' | 'discard';
 export type NodeActionKind = 'drain' | 'pause' | 'activate' | 'promote' | 'demote' | 'labels' | 'forget';
 export type ActionKind = ServiceActionKind | ContainerActionKind | NodeActionKind;
@@ -18,6 +19,20 @@ export const isContainerAction = (kind: ActionKind): kind is ContainerActionKind
 
 /** Whether the action removes its target, so that the panel must close. */
 export const removesTarget = (kind: ActionKind): boolean => ['remove', 'discard', 'forget'].includes(kind);
+
+export interface ActionPreview {
+  title: string;
+  effects: string[];
+  /** Consequences that need attention, such as an outage. */
+  warnings: string[];
+  /** Commands that avoid a consequence, and what they do. */
+  advice?: { text: string; commands: string[] };
+  command: string;
+  submitLabel: string;
+  /** Whether the action is valid and would change something. */
+  isReady: boolean;
+  isDestructive?: boolean;
+}
 
 /** Specs that are loaded after the dialog opens. */
 export interface LoadedSpecs {

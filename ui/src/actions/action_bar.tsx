@@ -1,4 +1,4 @@
-// The action buttons at the bottom of the sidebar for the selected service or node. Each opens a confirmation dialog.
+// The action buttons for a service, a container or a node. Each opens a confirmation dialog.
 import { pairsOfMap } from '../form/pairs';
 import { useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
@@ -69,7 +69,7 @@ export function ActionBar({ target }: { target: string }) {
   }
   // A worker offers no actions on tasks, because the managers would replace a stopped one.
   const isStandalone = service?.mode === 'container' && (service.id.includes('/') || view.cluster.task(service.id) !== undefined);
-  if (isStandalone) actions = [...(service?.running ? [{ kind: 'stop' } as const, { kind: 'again' } as const] : [{ kind: 'start' } as const]), { kind: 'discard' }];
+  if (isStandalone) actions = [...(service?.running ? [{ kind: 'stop' } as const, { kind: 'again' } as const] : [{ kind: 'start' } as const]), ...(view.cluster.isRemote(service) ? [] : [{ kind: 'discard' } as const])];
   if (node && view.cluster.info.value?.swarm === 'manager') actions = nodeActions(node, view.cluster.nodes.value);
   if (!actions.length || !view.cluster.rights.has(node || isStandalone ? 'admin' : 'deploy')) return null;
   const button = ({ kind, disabledReason: obstacle, initial }: ActionButton) => (

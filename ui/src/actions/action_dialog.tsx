@@ -1,6 +1,6 @@
 // The confirmation dialog for an action. It overlays the sidebar, so the content behind it does not move.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ApiError } from '../api/client';
+import { ApiError, messageOf } from '../api/client';
 import { draftOf, rebaseDraft } from '../form/draft';
 import { FieldErrors } from '../form/fields';
 import { Form } from '../form/form';
@@ -89,7 +89,7 @@ export function ActionDialog({ action }: { action: Action }) {
   const affected = view.affected.value;
   void cluster.services.value;
   void cluster.nodes.value;
-  const reportError = (error: unknown) => setServerError(error instanceof Error ? error.message : String(error));
+  const reportError = (error: unknown) => setServerError(messageOf(error));
   const isSending = useRef(false); // The user's own update is not a concurrent change.
   useLoadedSpecs(action, isSending, reportError);
   const preview = previewAction(cluster, action, [...affected.values()]);
@@ -111,7 +111,7 @@ export function ActionDialog({ action }: { action: Action }) {
     setBusy(true);
     isSending.current = true;
     setServerError('');
-    executeAction(cluster.engine, action, [...affected.values()].flatMap((task) => task.container ?? []))
+    executeAction(cluster.engine, action, [...affected.values()].flatMap((task) => (task.container ? cluster.pathOn(task.node, `/containers/${task.container}`) : [])))
       .then((outcome) => (outcome?.warnings?.length ? setWarned(outcome) : finish(outcome ?? {})))
       .catch((error: unknown) => {
         if (error instanceof ConflictError) {
@@ -152,4 +152,10 @@ export function ActionDialog({ action }: { action: Action }) {
       </div>
     </form>
   );
+}
+
+/** Holds the dialog on a page that has no sidebar. */
+export function ActionDrawer() {
+  const action = useViewState().action.value;
+  return action && <aside class="drawer"><ActionDialog key={`${action.kind} ${action.target}`} action={action} /></aside>;
 }

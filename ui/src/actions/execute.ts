@@ -100,11 +100,11 @@ async function createService(engine: ApiClient, action: Action): Promise<Outcome
   return { created: ID, warnings: isResolved ? [] : Warnings ?? [] };
 }
 
-async function forEach(containers: readonly string[], call: (id: string) => Promise<unknown>): Promise<void> {
+async function forEach(containers: readonly string[], call: (path: string) => Promise<unknown>): Promise<void> {
   await Promise.all(containers.map(call));
 }
 
-/** `containers` are the targets of a container action. */
+/** `containers` are the API paths of the targets of a container action. */
 export async function executeAction(engine: ApiClient, action: Action, containers: readonly string[]): Promise<Outcome | void> {
   const { kind, target, replicas = 0 } = action;
   switch (kind) {
@@ -126,11 +126,11 @@ export async function executeAction(engine: ApiClient, action: Action, container
     case 'remove':
       return engine.del(`/services/${target}`);
     case 'start': case 'stop':
-      return forEach(containers, (id) => engine.post(`/containers/${id}/${kind}`));
+      return forEach(containers, (path) => engine.post(`${path}/${kind}`));
     case 'again':
-      return forEach(containers, (id) => engine.post(`/containers/${id}/restart`));
+      return forEach(containers, (path) => engine.post(`${path}/restart`));
     case 'discard':
-      return forEach(containers, (id) => engine.del(`/containers/${id}?force=1`));
+      return forEach(containers, (path) => engine.del(`${path}?force=1`));
     case 'drain': case 'pause':
       return changeNode(engine, target, () => ({ Availability: kind }));
     case 'activate':

@@ -1,10 +1,9 @@
 // Docker's four service modes: their labels, specs, flags and descriptions.
 import { defineMessages } from '../text/messages';
-import type { Action } from './action';
+import type { Action, Mode } from './action';
 import type { ServiceSpec } from './spec';
 
-export const modes = ['replicated', 'global', 'replicated-job', 'global-job'] as const;
-export type Mode = (typeof modes)[number];
+export const modes = ['replicated', 'global', 'replicated-job', 'global-job'] as const satisfies Mode[];
 
 const msg = defineMessages<Mode | 'inAll' | 'atOnce' | 'everywhere' | 'everywhereOnce'>({
   'replicated': ['replicated', 'replicado'],

@@ -5,8 +5,8 @@ import { Count } from '../components/count';
 import { isJob } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { LoginField } from './image_field';
-import { type Mode, maxConcurrentOf, modeName, modes } from './mode';
-import { type Action, maxReplicas, defaultServiceName } from './action';
+import { maxConcurrentOf, modeName, modes } from './mode';
+import { type Action, type Mode, maxReplicas, defaultServiceName } from './action';
 
 const msg = defineMessages({
   image: ['Image', 'Imagen'],

@@ -7,9 +7,8 @@ import type { NodeRow, TaskRow } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { satisfiesConstraint } from './constraints';
-import { type LoadedSpecs, type Action, constraintsOf, unblockedByLabels, tasksOn, desiredTasks } from './action';
+import { type LoadedSpecs, type Action, type ActionPreview, constraintsOf, unblockedByLabels, tasksOn, desiredTasks } from './action';
 import { localVolumesOf } from './local_volumes';
-import type { ActionPreview } from './preview';
 
 const msg = defineMessages({
   drain: ['Drain {name}', 'Drenar {name}'],

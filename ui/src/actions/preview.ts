@@ -8,7 +8,8 @@ import { previewEdit, previewNewSettings } from '../form/preview';
 import { shellQuote } from '../text/shell_quote';
 import { flagsOfMode, describeMode } from './mode';
 import { previewNodeAction } from './node_preview';
-import { type ContainerActionKind, type LoadedSpecs, type Action, isContainerAction, loginFor, parsePort, replicasOf, desiredTasks } from './action';
+import { describeGap, describeJobRerun, describeRollingUpdate } from './rolling_update';
+import { type ActionPreview, type ContainerActionKind, type LoadedSpecs, type Action, isContainerAction, loginFor, parsePort, replicasOf, desiredTasks } from './action';
 import type { ServiceSpec } from './spec';
 
 const msg = defineMessages({
@@ -22,7 +23,6 @@ const msg = defineMessages({
   scaleFirst: ['{n} task will start on the least busy node.|{n} tasks will start on the least busy nodes.', 'Se iniciará {n} tarea en el nodo menos ocupado.|Se iniciarán {n} tareas en los nodos menos ocupados.'],
   scaleDown: ['{n} task will stop, leaving {m}.|{n} tasks will stop, leaving {m}.', 'Se detendrá {n} tarea; el total será {m}.|Se detendrán {n} tareas; el total será {m}.'],
   scaleSame: ['No changes.', 'No hay cambios.'],
-  job: ['The job will run again with these settings. A scheduled job waits for its next run.', 'El trabajo se ejecutará de nuevo con esta configuración. Si está programado, espera a su próxima ejecución.'],
   scaleZero: ['All tasks will stop.', 'Se detendrán todas las tareas.'],
   silent: ['{name} will be unavailable.', '{name} dejará de estar disponible.'],
   doScale: ['Scale to {n}', 'Escalar a {n}'],
@@ -30,16 +30,6 @@ const msg = defineMessages({
   update: ['Update {name}', 'Actualizar {name}'],
   rollback: ['Roll back {name}', 'Revertir {name}'],
   restart: ['Restart {name}', 'Reiniciar {name}'],
-  one: ['The only task will be replaced.', 'Se reemplazará la única tarea.'],
-  oneGap: ['{name} will be briefly unavailable.', '{name} no estará disponible por un momento.'],
-  oneNoGap: ['The new task starts first, so {name} stays available.', 'La tarea nueva se inicia primero, así que {name} sigue disponible.'],
-  oneByOne: ['The {n} tasks will be replaced one at a time while the others keep running.', 'Las {n} tareas se reemplazarán de una en una, mientras las demás siguen en ejecución.'],
-  several: ['The {n} tasks will be replaced {k} at a time while the others keep running.', 'Las {n} tareas se reemplazarán de {k} en {k}, mientras las demás siguen en ejecución.'],
-  atOnce: ['All {n} tasks will be replaced at once.', 'Las {n} tareas se reemplazarán a la vez.'],
-  pause: ['If a task fails, the update pauses.', 'Si una tarea falla, la actualización se pausa.'],
-  continue: ['The update continues even if tasks fail.', 'La actualización continúa aunque fallen tareas.'],
-  back: ['If a task fails, the service automatically rolls back to {tag}.', 'Si una tarea falla, el servicio se revierte automáticamente a {tag}.'],
-  backSame: ['If a task fails, the service automatically rolls back to the previous version.', 'Si una tarea falla, el servicio se revierte automáticamente a la versión anterior.'],
   rollbackHalf: ['The update will stop. {n} task will roll back to {tag}; the others are unchanged.|The update will stop. {n} tasks will roll back to {tag}; the others are unchanged.', 'La actualización se detendrá. {n} tarea volverá a {tag}; las demás no cambian.|La actualización se detendrá. {n} tareas volverán a {tag}; las demás no cambian.'],
   alsoReplicas: ['The number of replicas also changes from {a} back to {b}.', 'El número de réplicas también vuelve de {a} a {b}.'],
   doUpdate: ['Update to {tag}', 'Actualizar a {tag}'],
@@ -61,35 +51,6 @@ const msg = defineMessages({
   discardWhat: ['{n} container will be removed, along with any data that is not in a volume.|{n} containers will be removed, along with any data that is not in a volume.', 'Se borrará {n} contenedor, junto con los datos que no estén en un volumen.|Se borrarán {n} contenedores, junto con los datos que no estén en un volumen.'],
 });
 
-export interface ActionPreview {
-  title: string;
-  effects: string[];
-  /** Consequences that need attention, such as an outage. */
-  warnings: string[];
-  /** Commands that avoid a consequence, and what they do. */
-  advice?: { text: string; commands: string[] };
-  command: string;
-  submitLabel: string;
-  /** Whether the action is valid and would change something. */
-  isReady: boolean;
-  isDestructive?: boolean;
-}
-
-/** Describes how tasks are replaced. `tag` is the current image's tag, or '' if the image does not change. */
-export function describeRollingUpdate(tasks: number, name: string, tag: string, spec: ServiceSpec | undefined): string[] {
-  const { Parallelism = 1, Order = 'stop-first', FailureAction = 'pause' } = spec?.UpdateConfig ?? {};
-  const failureMessages = { rollback: tag ? 'back' : 'backSame', continue: 'continue', pause: 'pause' } as const;
-  const onFailure = msg(failureMessages[FailureAction as keyof typeof failureMessages] ?? 'pause', { tag });
-  if (!tasks) return [];
-  if (tasks === 1) return [msg('one'), msg(Order === 'start-first' ? 'oneNoGap' : 'oneGap', { name }), onFailure];
-  const isAtOnce = Parallelism === 0 || Parallelism >= tasks;
-  const pace = isAtOnce ? 'atOnce' : Parallelism === 1 ? 'oneByOne' : 'several';
-  const outage = isAtOnce && Order !== 'start-first' ? [msg('oneGap', { name })] : [];
-  return [msg(pace, { n: tasks, k: Parallelism }), ...outage, onFailure];
-}
-
-export const describeJobRerun = (): string => msg('job');
-
 /** A job is rerun instead of being updated task by task. */
 const describeReplacement = ({ name, mode }: ServiceRow, tasks: number, tag: string, spec: ServiceSpec | undefined): string[] =>
   (isJob(mode) ? [describeJobRerun()] : describeRollingUpdate(tasks, name, tag, spec));
@@ -102,7 +63,7 @@ function previewScale(service: ServiceRow, action: Action): ActionPreview {
   let effects = msg('scaleSame');
   if (change > 0) effects = msg(wanted ? 'scaleUp' : 'scaleFirst', { n: change, m: wanted });
   if (change < 0) effects = to ? msg('scaleDown', { n: -change, m: to }) : msg('scaleZero');
-  if (change && isJob(service.mode)) effects = msg('job');
+  if (change && isJob(service.mode)) effects = describeJobRerun();
   return {
     title: msg('scale', { name }), effects: [effects], warnings: change < 0 && !to && !isJob(service.mode) ? [msg('silent', { name })] : [],
     command: `panal service scale ${shellQuote(`${name}=${to}`)}`, submitLabel: msg('doScale', { n: to }), isReady: change !== 0,
@@ -152,11 +113,12 @@ function previewServiceAction(cluster: Cluster, service: ServiceRow, action: Act
   };
 }
 
-function previewContainerAction(service: ServiceRow, kind: ContainerActionKind, containers: number): ActionPreview {
+function previewContainerAction(cluster: Cluster, service: ServiceRow, kind: ContainerActionKind, containers: number): ActionPreview {
   const { name, stack, running = 0 } = service;
   const n = containers;
   const verb = { start: 'start', stop: 'stop', again: 'restart', discard: stack ? 'rm --force --stop' : 'rm --force' }[kind];
-  const command = stack ? `panal compose --project-name ${shellQuote(stack)} ${verb} ${shellQuote(name)}` : `panal ${verb} ${shellQuote(name)}`;
+  const place = cluster.isRemote(service) ? `--node ${shellQuote(cluster.nodeName(service.node))} ` : '';
+  const command = stack ? `panal compose --project-name ${shellQuote(stack)} ${verb} ${shellQuote(name)}` : `panal ${verb} ${place}${shellQuote(name)}`;
   const common = { warnings: [] as string[], command, isReady: n > 0 };
   const outage = running ? [msg('silent', { name })] : [];
   switch (kind) {
@@ -165,7 +127,7 @@ function previewContainerAction(service: ServiceRow, kind: ContainerActionKind, 
     case 'stop':
       return { ...common, title: msg('stop', { name }), effects: [msg('stopWhat', { n })], warnings: outage, submitLabel: msg('doStop') };
     case 'again':
-      return { ...common, title: msg('restart', { name }), effects: [msg('againWhat', { n }), msg('oneGap', { name })], submitLabel: msg('doRestart') };
+      return { ...common, title: msg('restart', { name }), effects: [msg('againWhat', { n }), describeGap(name)], submitLabel: msg('doRestart') };
     case 'discard':
       return { ...common, title: msg('remove', { name }), effects: [msg('discardWhat', { n })], warnings: outage, submitLabel: msg('doRemove') };
   }
@@ -191,7 +153,7 @@ export function previewAction(cluster: Cluster, action: Action, affected: readon
   const { loaded = {} } = action;
   if (action.kind === 'create') return previewCreate(cluster, action);
   const service = cluster.service(action.target);
-  if (service && isContainerAction(action.kind)) return previewContainerAction(service, action.kind, affected.length);
+  if (service && isContainerAction(action.kind)) return previewContainerAction(cluster, service, action.kind, affected.length);
   if (service) return previewServiceAction(cluster, service, action, affected, loaded);
   const node = cluster.node(action.target);
   if (!node) return null;

@@ -1,16 +1,20 @@
 // The API client. Streams use WebSockets, because a browser opens at most six HTTP connections to an origin and each
 // stream would occupy one.
-import { signOut, token } from './session';
+import { forgetToken, token } from './session';
 
 /** An error response from the daemon or from `panal ui`, with the server's message. */
 export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
+    /** The routes for signing in add these. */
+    readonly details: { reason?: string; retryAfter?: number } = {},
   ) {
     super(message);
   }
 }
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Returns a function that parses chunks of newline-delimited JSON. */
 function lineReader<T>(onLine: (line: T) => void): (chunk: Uint8Array) => void {
@@ -26,15 +30,15 @@ function lineReader<T>(onLine: (line: T) => void): (chunk: Uint8Array) => void {
 /** A socket that fails before its first byte closes with this code plus the HTTP status. */
 const firstStatusCode = 4000;
 
-async function errorMessage(response: Response): Promise<string> {
+async function errorOf(response: Response): Promise<ApiError> {
   const text = await response.text();
   try {
-    const { message } = JSON.parse(text) as { message?: string };
-    if (message) return message;
+    const { message, ...details } = JSON.parse(text) as { message?: string };
+    if (message) return new ApiError(response.status, message, details);
   } catch {
     // The body is not JSON, so use it as it is.
   }
-  return text.trim() || `${response.status} ${response.statusText}`;
+  return new ApiError(response.status, text.trim() || `${response.status} ${response.statusText}`);
 }
 
 export class ApiClient {
@@ -59,6 +63,10 @@ export class ApiClient {
     return (await this.request('POST', path, file)).json() as Promise<T>;
   }
 
+  async download(path: string): Promise<Blob> {
+    return (await this.request('POST', path)).blob();
+  }
+
   /** Posts a request whose response is a stream of JSON progress lines. */
   async follow<T>(path: string, body: unknown, onLine: (line: T) => void, signal?: AbortSignal): Promise<void> {
     const reader = (await this.request('POST', path, body, '', signal)).body?.getReader();
@@ -67,13 +75,14 @@ export class ApiClient {
   }
 
   private async request(method: string, path: string, body?: unknown, loginFor = '', signal?: AbortSignal): Promise<Response> {
-    const headers: Record<string, string> = { 'X-Panal-Session': token.value };
+    const used = token.peek();
+    const headers: Record<string, string> = { 'X-Panal-Session': used };
     const isFile = body instanceof Blob;
     if (body !== undefined) headers['Content-Type'] = isFile ? 'application/octet-stream' : 'application/json';
     if (loginFor) headers['X-Panal-Login'] = encodeURIComponent(loginFor);
     const response = await fetch(this.base + path, { method, headers, body: isFile ? body : body === undefined ? null : JSON.stringify(body), signal: signal ?? null });
-    if (response.status === 401) signOut();
-    if (!response.ok) throw new ApiError(response.status, await errorMessage(response));
+    if (response.status === 401) forgetToken(used);
+    if (!response.ok) throw await errorOf(response);
     return response;
   }
 
@@ -85,7 +94,7 @@ export class ApiClient {
   socket(path: string): WebSocket {
     const url = new URL(this.base + path, location.href);
     url.protocol = url.protocol.replace('http', 'ws');
-    const socket = new WebSocket(url, ['panal', token.value]);
+    const socket = new WebSocket(url, ['panal', token.peek()]);
     socket.binaryType = 'arraybuffer';
     return socket;
   }
@@ -93,6 +102,7 @@ export class ApiClient {
   /** Streams a response in chunks. Settles when the response ends or `signal` aborts it. */
   stream(path: string, onChunk: (chunk: Uint8Array) => void, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
+      const used = token.peek();
       const socket = this.socket(path);
       const stop = () => socket.close();
       signal.addEventListener('abort', stop);
@@ -102,7 +112,7 @@ export class ApiClient {
       socket.onclose = ({ code, reason }) => {
         signal.removeEventListener('abort', stop);
         if (signal.aborted || code === 1000) return resolve();
-        if (code === firstStatusCode + 401) signOut();
+        if (code === firstStatusCode + 401) forgetToken(used);
         reject(new ApiError(code >= firstStatusCode ? code - firstStatusCode : 0, reason));
       };
     });

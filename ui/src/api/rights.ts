@@ -1,10 +1,13 @@
-// What the user of `panal ui` may do. The UI hides the rest, and the daemon enforces it.
+// What the user may do. The UI hides the rest, and the daemon enforces it.
 import { signal } from '@preact/signals';
-import type { ApiClient } from './client';
+import { type ApiClient, ApiError } from './client';
 import { isViewer } from './session';
 
+export type Role = 'read' | 'deploy' | 'admin';
+
 interface User {
-  Role: 'read' | 'deploy' | 'admin';
+  Name?: string;
+  Role: Role;
   Stacks?: string[];
 }
 
@@ -12,12 +15,18 @@ interface User {
 export type Right = 'logs' | 'overview' | 'deploy' | 'admin';
 
 export class Rights {
-  private readonly user = signal<User | null>(null);
+  readonly user = signal<User | null>(null);
 
-  /** A daemon of an older release has no users, so its clients have full access. */
-  async load(engine: ApiClient): Promise<void> {
-    if (isViewer) return;
-    this.user.value = await engine.get<User>('/panal/whoami').catch((): User => this.user.peek() ?? { Role: 'admin' });
+  /** Returns false if the rights are still unknown. A daemon without the route has no users, and grants full access. */
+  async load(engine: ApiClient): Promise<boolean> {
+    if (isViewer) return true;
+    try {
+      this.user.value = await engine.get<User>('/panal/whoami');
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 404)) return false;
+      this.user.value = { Role: 'admin' };
+    }
+    return true;
   }
 
   get isLoaded(): boolean {

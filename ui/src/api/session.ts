@@ -1,5 +1,5 @@
-// The session token, which the server issues in exchange for the access code that `panal ui` prints. It is kept in
-// sessionStorage, which is scoped to one origin and tab. A cookie would be sent to every port on the host.
+// The token that authenticates every request. It travels in a header, because a cookie would be sent to every port on
+// the host. The daemon's token lasts across tabs, and that of `panal ui` belongs to one tab.
 import { signal } from '@preact/signals';
 
 const storageKey = 'panal-session';
@@ -8,6 +8,10 @@ const readMeta = (name: string): string => document.querySelector<HTMLMetaElemen
 
 /** Whether this is the read-only view that `panal ui --show` serves. */
 export const isViewer = readMeta('viewer') !== '';
+/** Whether the daemon serves the page. It then has accounts, but neither a lab nor the client's registry credentials. */
+export const isServedByDaemon = readMeta('server') === 'daemon';
+
+const storage = isServedByDaemon ? localStorage : sessionStorage;
 
 /** A viewer's key is in the URL fragment, which browsers do not send to servers. It stays there for bookmarks. */
 const keyFromUrl = (): string => (isViewer && /^#([2-9A-HJ-NP-Z]{16})$/i.exec(location.hash)?.[1]?.toUpperCase()) || '';
@@ -15,13 +19,13 @@ const keyFromUrl = (): string => (isViewer && /^#([2-9A-HJ-NP-Z]{16})$/i.exec(lo
 /** Takes the token from the URL, from the document that the sign-in form returned, or from storage. */
 function loadToken(): string {
   const key = keyFromUrl();
-  if (key) sessionStorage.setItem(storageKey, key);
+  if (key) storage.setItem(storageKey, key);
   const received = readMeta('session');
   if (received) {
-    sessionStorage.setItem(storageKey, received);
+    storage.setItem(storageKey, received);
     history.replaceState(null, '', '/');
   }
-  return sessionStorage.getItem(storageKey) ?? '';
+  return storage.getItem(storageKey) ?? '';
 }
 
 export const token = signal(loadToken());
@@ -31,15 +35,27 @@ addEventListener('hashchange', () => {
   if (keyFromUrl()) token.value = loadToken();
 });
 
-/** Called when the server rejects the token, which happens after `panal ui` restarts. */
-export function signOut(): void {
-  sessionStorage.removeItem(storageKey);
+// Another tab has signed in or out, possibly as another user. A reload leaves nothing of the previous one.
+addEventListener('storage', ({ key }) => {
+  if (isServedByDaemon && key === storageKey) location.reload();
+});
+
+export function setToken(value: string): void {
+  storage.setItem(storageKey, value);
+  token.value = value;
+}
+
+/** Forgets a token that the server has rejected or ended, unless a newer one has replaced it. */
+export function forgetToken(rejected: string): void {
+  if (token.peek() !== rejected) return;
+  storage.removeItem(storageKey);
   token.value = '';
 }
 
 export type SignInResult = 'in' | 'wrong' | 'void' | 'away';
 
-export async function signIn(code: string): Promise<SignInResult> {
+/** Exchanges the access code of `panal ui` for a token. */
+export async function signInWithCode(code: string): Promise<SignInResult> {
   const response = await fetch('/session', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
@@ -47,8 +63,6 @@ export async function signIn(code: string): Promise<SignInResult> {
   }).catch(() => null);
   if (!response) return 'away';
   if (!response.ok) return response.status === 410 || response.status === 429 ? 'void' : 'wrong';
-  const { token: received } = (await response.json()) as { token: string };
-  sessionStorage.setItem(storageKey, received);
-  token.value = received;
+  setToken(((await response.json()) as { token: string }).token);
   return 'in';
 }

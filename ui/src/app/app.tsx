@@ -1,69 +1,24 @@
-// The application shell: the top bar and the view of the current tab.
-import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { ClusterView } from '../cluster/cluster_view';
+// The application shell: the top bar, the search and the current page.
+import { useSignal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { AccessCode, NeedsKey } from '../account/access_code';
+import { Invitation, SignIn } from '../account/sign_in';
 import { ApiClient } from '../api/client';
-import { isViewer, token } from '../api/session';
-import { nextTheme, theme } from '../theme/theme';
-import { Icon } from '../components/icon';
-import { LabView } from '../lab/lab_view';
+import { isServedByDaemon, isViewer, token } from '../api/session';
 import { Cluster } from '../state/cluster';
 import { ViewState, ViewStateContext } from '../state/view_state';
-import { StacksView } from '../stacks/stacks_view';
-import { ResourcesView } from '../resources/resources_view';
-import { language, defineMessages } from '../text/messages';
-import { SignIn, NeedsKey } from './sign_in';
+import { defineMessages } from '../text/messages';
+import { Bar, Preferences } from './bar';
+import { CurrentPage, currentSection } from './pages';
+import { path, selection } from './router';
+import { Search } from './search';
 import { installShortcuts } from './shortcuts';
-import { selection, tab, tabs } from './router';
 
 const msg = defineMessages({
   skip: ['Skip to content', 'Ir al contenido'],
-  cluster: ['Cluster', 'Clúster'],
-  stacks: ['Stacks', 'Stacks'],
-  stock: ['Resources', 'Recursos'],
-  playground: ['Lab', 'Laboratorio'],
-  filter: ['Filter', 'Filtrar'],
-  filterHint: ['Filter by service, node or image (press /)', 'Filtrar por servicio, nodo o imagen (tecla /)'],
-  language: ['Español', 'English'],
-  auto: ['Theme: system', 'Tema: del sistema'],
-  light: ['Theme: light', 'Tema: claro'],
-  dark: ['Theme: dark', 'Tema: oscuro'],
   connecting: ['Connecting to the daemon', 'Conectando con el daemon'],
   cutOff: ['Cannot connect to the daemon', 'No se puede conectar con el daemon'],
 });
-
-/** On phones, the filter needs a row of its own, so it appears only in larger clusters. */
-const maxItemsWithoutFilter = 12;
-
-/** Docker gives every swarm this name, so the bar hides it. */
-const defaultSwarmName = 'default';
-
-function Bar({ desk: view }: { desk: ViewState }) {
-  const other = language.value === 'en' ? 'es' : 'en';
-  const themeLabel = msg(theme.value);
-  const { cluster } = view;
-  const name = cluster.info.value?.name;
-  const isMany = Math.max(cluster.nodes.value.length, cluster.services.value.length) > maxItemsWithoutFilter;
-  return (
-    <header class={`bar ${isMany ? 'is-many' : ''}`}>
-      <span class="brand"><Icon of="run" /><b>Panal</b><span class="cut">{name === defaultSwarmName ? '' : name}</span></span>
-      <nav class="tabs">
-        {tabs.length > 1 && tabs.map((item) => (
-          <a key={item} href={`#/${item === 'cluster' ? '' : item}`} data-label={msg(item)} aria-current={tab.value === item ? 'page' : undefined}>{msg(item)}</a>
-        ))}
-      </nav>
-      {(tab.value === 'cluster' || tab.value === 'stock') && (
-        <input
-          class="field" type="search" data-key="filter" placeholder={msg('filter')} title={msg('filterHint')} aria-label={msg('filterHint')}
-          autocomplete="off" spellcheck={false} value={view.filter.value} onInput={(event) => { view.filter.value = event.currentTarget.value.trim(); }}
-        />
-      )}
-      <button type="button" class="quiet" lang={other} title={msg('language')} aria-label={msg('language')} onClick={() => { language.value = other; }}>
-        {other.toUpperCase()}
-      </button>
-      <button type="button" class="quiet" title={themeLabel} aria-label={themeLabel} onClick={nextTheme}><Icon of="theme" /></button>
-    </header>
-  );
-}
 
 function Connecting({ cluster }: { cluster: Cluster }) {
   const loadError = cluster.feed.lastError.value;
@@ -78,26 +33,42 @@ function Connecting({ cluster }: { cluster: Cluster }) {
 function SignedInApp() {
   const view = useMemo(() => new ViewState(new Cluster(new ApiClient('/engine')), selection), []);
   const main = useRef<HTMLElement>(null);
-  useEffect(() => () => view.cluster.stop(), [view]);
-  useEffect(() => view.cluster.watchStatus(), [view]);
-  useEffect(() => installShortcuts(view), [view]);
-  const { info: about } = view.cluster;
-  const views = { cluster: ClusterView, stacks: StacksView, stock: ResourcesView, playground: LabView };
-  const View = views[tab.value];
+  const isSearching = useSignal(false);
+  const openSearch = () => { isSearching.value = !isViewer; };
+  const { cluster } = view;
+  useEffect(() => () => cluster.stop(), [view]);
+  useEffect(() => cluster.watchStatus(), [view]);
+  useEffect(() => installShortcuts(view, openSearch), [view]);
+  // The side panel of the Nodes page changes the address, but not the page.
+  const page = selection.value || isViewer ? 'nodes' : path.value.join('/');
+  useLayoutEffect(() => {
+    view.reset();
+    scrollTo(0, 0);
+  }, [page]);
   const skip = (event: Event) => {
     event.preventDefault();
     main.current?.focus();
   };
+  const isReady = (cluster.info.value && cluster.rights.isLoaded) || currentSection() === 'playground';
   return (
     <ViewStateContext.Provider value={view}>
       <a class="skip" href="#/" onClick={skip}>{msg('skip')}</a>
-      <Bar desk={view} />
-      <main tabIndex={-1} ref={main}>{about.value || tab.value === 'playground' ? <View /> : <Connecting cluster={view.cluster} />}</main>
+      <Bar openSearch={openSearch} />
+      <main tabIndex={-1} ref={main}>{isReady ? <CurrentPage /> : <Connecting cluster={cluster} />}</main>
+      {isSearching.value && <Search close={() => { isSearching.value = false; }} />}
     </ViewStateContext.Provider>
   );
 }
 
 export function App() {
-  if (token.value) return <SignedInApp />;
-  return isViewer ? <NeedsKey /> : <SignIn />;
+  const [page, invitation = ''] = path.value;
+  const isInvited = isServedByDaemon && page === 'invite';
+  if (token.value && !isInvited) return <SignedInApp />;
+  if (isViewer) return <NeedsKey />;
+  return (
+    <>
+      {isInvited ? <Invitation key={invitation} invitation={invitation} /> : isServedByDaemon ? <SignIn /> : <AccessCode />}
+      <div class="corner"><Preferences /></div>
+    </>
+  );
 }

@@ -1,47 +1,52 @@
-// Keeps the current tab and selection in the URL fragment, so that the back button and reloading work.
-import { effect, signal } from '@preact/signals';
-import { isViewer } from '../api/session';
+// Keeps the current page in the URL fragment, so that links, the back button and reloading work.
+import { batch, effect, signal } from '@preact/signals';
+import { hrefOf } from '../state/addresses';
 import type { SelectedItem } from '../state/view_state';
 
-const allTabs = ['cluster', 'stacks', 'stock', 'playground'] as const;
-export type Tab = (typeof allTabs)[number];
-export const tabs: readonly Tab[] = isViewer ? ['cluster'] : allTabs;
+/** The pages that have replaced those of earlier releases. */
+const renamed = new Map([['stacks', 'projects'], ['stock', 'storage'], ['cluster', 'nodes']]);
 
-interface Route {
-  tab: Tab;
-  selection: SelectedItem | null;
-  /** The open stack, or '' for a new one. */
-  stack: string;
+function decode(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
 }
 
-function parseRoute(hash: string): Route {
-  const [first = '', id = ''] = hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  if ((first === 'service' || first === 'node' || first === 'network') && id) return { tab: 'cluster', selection: { kind: first, id }, stack: '' };
-  if (first === 'news' || first === 'join') return { tab: 'cluster', selection: { kind: first }, stack: '' };
-  return { tab: tabs.find((tab) => tab === first) ?? 'cluster', selection: null, stack: first === 'stacks' ? id : '' };
+function parsePath(hash: string): string[] {
+  const [first = '', ...rest] = hash.replace(/^#\/?/, '').split('/').filter(Boolean).map(decode);
+  if (first === 'stacks' && !rest.length) return ['new'];
+  return [renamed.get(first) ?? (first || 'projects'), ...rest];
 }
 
-function formatRoute({ tab, selection, stack }: Route): string {
-  if (tab === 'stacks' && stack) return `#/stacks/${encodeURIComponent(stack)}`;
-  if (tab !== 'cluster') return `#/${tab}`;
-  if (!selection) return '#/';
-  return 'id' in selection ? `#/${selection.kind}/${encodeURIComponent(selection.id)}` : `#/${selection.kind}`;
+/** An item in the side panel of the Nodes page has an address of its own. */
+function selectionOf([kind, id]: readonly string[]): SelectedItem | null {
+  if ((kind === 'service' || kind === 'node' || kind === 'network') && id) return { kind, id };
+  return kind === 'news' || kind === 'join' ? { kind } : null;
 }
 
-const first = parseRoute(location.hash);
-export const tab = signal<Tab>(first.tab);
-export const selection = signal<SelectedItem | null>(first.selection);
-export const stack = signal(first.stack);
+const hrefOfSelection = (item: SelectedItem | null): string => (item ? hrefOf(item.kind, 'id' in item ? item.id : '') : hrefOf('nodes'));
 
-addEventListener('popstate', () => {
-  const route = parseRoute(location.hash);
-  tab.value = route.tab;
-  selection.value = route.selection;
-  stack.value = route.stack;
-});
+/** The segments of the current address. */
+export const path = signal<readonly string[]>(parsePath(location.hash));
+export const selection = signal(selectionOf(path.peek()));
+
+function readLocation(): void {
+  batch(() => {
+    path.value = parsePath(location.hash);
+    selection.value = selectionOf(path.value);
+  });
+}
+
+export function navigate(href: string, how: 'push' | 'replace' = 'push'): void {
+  history[`${how}State`](null, '', href);
+  readLocation();
+}
+
+addEventListener('popstate', readLocation);
 
 effect(() => {
-  const hash = formatRoute({ tab: tab.value, selection: selection.value, stack: stack.value });
-  if (hash === formatRoute(parseRoute(location.hash))) return;
-  history.pushState(null, '', hash);
+  const href = hrefOfSelection(selection.value);
+  if (href !== hrefOfSelection(selectionOf(path.peek()))) navigate(href);
 });

@@ -4,14 +4,16 @@ import { narrow } from '../theme/media';
 import { Age } from '../components/age';
 import { type Cell, Honeycomb } from '../components/honeycomb';
 import { Icon } from '../components/icon';
+import { FilterField } from '../components/page';
 import { type Card, isResponding } from '../state/cards';
 import { type ViewState, useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
-import { formatNumber, defineMessages } from '../text/messages';
+import { defineMessages } from '../text/messages';
+import { formatMemory } from '../text/sizes';
 import { animateCardMoves } from './card_animation';
 import { UsageLine } from './host_usage';
 import { navigateWithArrows } from './arrow_navigation';
-import { scaleBytes, describeCard, noteOf, roleBadge, describeRole, downLabel } from './format';
+import { describeCard, noteOf, roleBadge, describeRole, downLabel } from './format';
 
 const msg = defineMessages({
   title: ['Nodes', 'Nodos'],
@@ -39,7 +41,9 @@ function CardButton({ card, isStandalone = false }: { card: Card; isStandalone?:
   const classes = ['card', `is-${shape}`, `h${cluster.hue(task.service)}`];
   if (!view.isHighlighted(card)) classes.push('dimmed');
   if (view.affected.value.has(task.id)) classes.push('affected');
-  const name = cluster.shortNames.value.get(task.service) ?? cluster.service(task.service)?.name ?? '';
+  const service = cluster.service(task.service);
+  const isCompose = service?.mode === 'container' && service.stack;
+  const name = isCompose ? cluster.taskName(task) : cluster.shortNames.value.get(task.service) ?? service?.name ?? '';
   return (
     <button
       type="button" class={classes.join(' ')} data-key={`card-${task.id}`} data-slot={`${task.service}/${task.slot ?? ''}`}
@@ -47,7 +51,7 @@ function CardButton({ card, isStandalone = false }: { card: Card; isStandalone?:
       onClick={(event) => view.open({ kind: 'service', id: task.service }, event)}
     >
       <Icon of={shape} />
-      <span class="name"><span class="cut">{name}</span>{task.slot ? <span>.{task.slot}</span> : null}</span>
+      <span class="name"><span class="cut">{name}</span>{task.slot && !isCompose ? <span>.{task.slot}</span> : null}</span>
       {note.text && <span class={`note ${note.tone}`}>{note.tone === 'from' ? <>← <span>{note.text}</span></> : note.text}</span>}
     </button>
   );
@@ -73,8 +77,7 @@ function NodeStatus({ node, isBrief = false }: { node: NodeRow; isBrief?: boolea
 
 function Memory({ node }: { node: NodeRow }) {
   if (!node.memory || !isResponding(node)) return null;
-  const [value, unit] = scaleBytes(node.memory);
-  return <span class="muted">{formatNumber(value, value < 10 ? 1 : 0)} {unit}</span>;
+  return <span class="muted">{formatMemory(node.memory)}</span>;
 }
 
 function Column({ node }: { node: NodeRow }) {
@@ -150,6 +153,7 @@ export function Columns() {
           <button type="button" class="quiet" data-key="join" onClick={(event) => view.open({ kind: 'join' }, event)}>{msg('join')}</button>
         )}
         <PendingTasks />
+        <FilterField />
         <div class="choice" role="group" aria-label={msg('form')}>{choose('cards')}{choose('cells')}</div>
       </div>
       <div class={`nodes ${asCells ? 'as-cells' : ''}`} ref={container} style={{ maxWidth: asCells ? '' : `${nodes.length * maxColumnWidth}px` }} onKeyDown={navigateWithArrows}>

@@ -1,10 +1,9 @@
 // The wide panel below the nodes, which shows a service's logs or a terminal in a task.
-import type { ApiClient } from '../api/client';
 import { Icon } from '../components/icon';
-import { TerminalView } from '../components/terminal';
-import { Log } from '../service/log';
+import { Log, logSourcesOf } from '../service/log';
+import { Shell } from '../service/shell';
+import { isContainer } from '../state/rows';
 import { useViewState } from '../state/view_state';
-import type { TaskRow } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { onNode } from './format';
 
@@ -13,15 +12,6 @@ const msg = defineMessages({
   terminal: ['Terminal in {name}', 'Terminal en {name}'],
   close: ['Close', 'Cerrar'],
 });
-
-/** Runs bash if the image has it, and sh otherwise. */
-const shell = ['sh', '-c', 'command -v bash > /dev/null && exec bash; exec sh'];
-
-async function openShell(engine: ApiClient, task: TaskRow, rows: number, cols: number): Promise<WebSocket> {
-  const request = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true, ConsoleSize: [rows, cols], Env: ['TERM=xterm-256color'], Cmd: shell };
-  const { Id } = await engine.post<{ Id: string }>(`/containers/${task.container}/exec`, request);
-  return engine.socket(`/exec/${Id}/ws`);
-}
 
 export function Dock() {
   const view = useViewState();
@@ -38,10 +28,8 @@ export function Dock() {
         <h2 class="cut">{title}</h2>
         <button type="button" class="quiet" onClick={close}><Icon of="close" />{msg('close')}</button>
       </div>
-      {dock.kind === 'log' && <Log key={`${dock.service} ${dock.search ?? ''}`} service={dock.service} initialSearch={dock.search} />}
-      {dock.kind === 'terminal' && task && (
-        <TerminalView key={dock.task} label={title} autoFocus connect={(rows, cols) => openShell(cluster.engine, task, rows, cols)} />
-      )}
+      {dock.kind === 'log' && <Log key={`${dock.service} ${dock.search ?? ''}`} name={name} sources={logSourcesOf(cluster, dock.service)} initialSearch={dock.search} />}
+      {task && <Shell container={task.container ?? ''} node={isContainer(task) ? task.node : undefined} label={title} />}
     </section>
   );
 }

@@ -1,9 +1,9 @@
 // Labels and descriptions of cards, tasks and nodes, shared by all views.
-import type { Card, Shape } from '../state/cards';
+import type { Card } from '../state/cards';
 import { now, formatAge } from '../state/clock';
 import type { Cluster } from '../state/cluster';
 import { tagOf } from '../state/events';
-import { type NodeRow, type ServiceRow, type TaskRow, isContainer } from '../state/rows';
+import { type NodeRow, type ServiceRow, type Shape, type TaskRow, isContainer } from '../state/rows';
 import { type Verdict, type WorkloadState, isUnknown } from '../state/verdict';
 import { defineMessages } from '../text/messages';
 
@@ -117,19 +117,20 @@ export function noteOf(cluster: Cluster, card: Card): Note {
   return card.from ? { text: cluster.nodeName(card.from), tone: 'from' } : plain('');
 }
 
+export function describeCardState(cluster: Cluster, card: Card): string {
+  const { task, shape, verdict, failures = 1 } = card;
+  if (verdict) return verdict.Message || stateLabel(verdict.State);
+  if (shape === 'gone') return msg('movedTo', { node: cluster.nodeName(card.to) });
+  if (shape !== 'fail') return msg(shape);
+  return `${msg('fail')}: ${failures > 1 ? msg('times', { why: failureLong(task), n: failures }) : failureLong(task)}`;
+}
+
 /** Describes a card for its tooltip and for screen readers. */
 export function describeCard(cluster: Cluster, card: Card): string {
-  const { task, shape } = card;
-  if (card.verdict) return `${cluster.taskName(task)}: ${card.verdict.Message || stateLabel(card.verdict.State)}`;
-  let state = msg(shape);
-  if (shape === 'gone') state = msg('movedTo', { node: cluster.nodeName(card.to) });
-  if (shape === 'fail') {
-    const reason = failureLong(task);
-    state = `${msg('fail')}: ${(card.failures ?? 1) > 1 ? msg('times', { why: reason, n: card.failures ?? 1 }) : reason}`;
-  }
+  const { task } = card;
   const from = card.from ? `, ${msg('movedFrom', { node: cluster.nodeName(card.from) })}` : '';
-  const age = task.since ? `, ${formatAge(now.peek() - task.since)}` : '';
-  return `${cluster.taskName(task)}: ${state}${from}${age}`;
+  const age = task.since && !card.verdict ? `, ${formatAge(now.peek() - task.since)}` : '';
+  return `${cluster.taskName(task)}: ${describeCardState(cluster, card)}${from}${age}`;
 }
 
 /** Returns text such as "manager, leader" or "drained". */
@@ -148,16 +149,3 @@ export function roleBadge(node: NodeRow): string {
 
 export const downLabel = (): string => msg('silent');
 export const onNode = (node: string): string => msg('on', { node });
-
-const units = ['B', 'KB', 'MB', 'GB', 'TB'] as const;
-
-/** Splits a size into a value and a unit. Memory uses powers of 1024, so 17179869184 is 16 GB. */
-export function scaleBytes(bytes: number, step = 1024): [value: number, unit: string] {
-  let value = bytes;
-  let unit = 0;
-  while (value >= step && unit < units.length - 1) {
-    value /= step;
-    unit += 1;
-  }
-  return [value, units[unit] ?? ''];
-}

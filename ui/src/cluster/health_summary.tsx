@@ -1,19 +1,21 @@
-// The health summary at the top of the cluster view. Its height and the positions of its notices stay fixed as they
+// The health summary at the top of the Projects and Nodes pages. Its height and the positions of its notices stay fixed as they
 // change.
 import { useComputed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { medium, narrow } from '../theme/media';
 import { Age } from '../components/age';
 import { Icon } from '../components/icon';
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
+import { hrefOf, serviceHref } from '../state/addresses';
 import type { Cluster } from '../state/cluster';
 import { isUnknown, needsAttention } from '../state/verdict';
-import { useViewState } from '../state/view_state';
+import { type SelectedItem, type ViewState, useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { describeEvent, keyOf, shapeOf } from './recent_events';
-import { type Notice, noticesOf } from './notices';
+import type { Notice } from './notice';
+import { noticesOf } from './notices';
 import { assignPositions } from './stable_positions';
-import { verdictsOf } from './verdicts';
+import { awaitsVerdict, verdictsOf } from './verdicts';
 
 const msg = defineMessages({
   well: ['Healthy', 'Todo en orden'],
@@ -42,8 +44,8 @@ const msg = defineMessages({
   oneManager: ['One manager, so no failover.', 'Un solo manager, sin redundancia.'],
   tasks: ['{a} of {b} tasks running', '{a} de {b} tareas activas'],
   services: ['{n} service.|{n} services.', '{n} servicio.|{n} servicios.'],
-  alone: ['This node is not in a swarm', 'Este nodo no está en un swarm'],
-  aloneWhy: ['Create one with panal swarm init.', 'Crea uno con panal swarm init.'],
+  alone: ['A single server', 'Un solo servidor'],
+  aloneWhy: ['This node is not in a swarm.', 'Este nodo no está en un swarm.'],
   worker: ["Showing only this worker's tasks", 'Solo las tareas de este worker'],
   workerWhy: ['To see the whole swarm, connect to a manager: {managers}.', 'Para ver todo el swarm, conéctate a un manager: {managers}.'],
   ago: ['{t} ago', 'hace {t}'],
@@ -54,16 +56,22 @@ const msg = defineMessages({
   last: ['Last change {t} ago', 'Último cambio hace {t}'],
 });
 
-export function NoticeDetail({ notice }: { notice: Notice }) {
+function NoticeDetail({ notice }: { notice: Notice }) {
   return notice.since ? <Age since={notice.since} format={notice.detail} /> : <>{notice.detail('')}</>;
 }
 
-export function NoticeButton({ notice }: { notice: Notice }) {
+/** Opens an item in the side panel, or else goes to its page. */
+function open(view: ViewState, item: SelectedItem, event: Event, opensPage: boolean): void {
+  if (!opensPage) view.open(item, event);
+  else location.hash = item.kind === 'service' ? serviceHref(view.cluster, item.id) : item.kind === 'node' ? hrefOf('nodes', item.id) : hrefOf('problems');
+}
+
+export function NoticeButton({ notice, opensPage = false }: { notice: Notice; opensPage?: boolean }) {
   const view = useViewState();
   const isInfo = notice.level === 'info';
-  const tone = isInfo ? (notice.hue === undefined || notice.shape === 'fail' ? 'muted' : `tinted h${notice.hue}`) : 'bad';
+  const tone = isInfo ? (opensPage || notice.hue === undefined || notice.shape === 'fail' ? 'muted' : `tinted h${notice.hue}`) : 'bad';
   return (
-    <button type="button" class={`notice ${isInfo ? 'info' : ''}`} data-key={`notice-${notice.key}`} onClick={(event) => view.open(notice.selection, event)}>
+    <button type="button" class={`notice ${isInfo ? 'info' : ''}`} data-key={`notice-${notice.key}`} onClick={(event) => open(view, notice.selection, event, opensPage)}>
       <Icon of={notice.shape} tone={tone} />
       <span class="title cut" title={notice.title}>{notice.title}</span>
       <span class="why"><NoticeDetail notice={notice} /></span>
@@ -119,7 +127,7 @@ const listNames = (names: readonly string[]) => ({ services: names.slice(0, maxN
 function headlineOf(cluster: Cluster, notices: readonly Notice[]): { title: string; subtitle: string; isBad?: boolean } {
   if (!cluster.feed.live.value) return { title: msg('cutOff'), subtitle: msg('cutOffWhy'), isBad: true };
   const freshness = cluster.status.freshness.value;
-  if (freshness === 'outdated') return { title: msg('outdated'), subtitle: msg('outdatedWhy'), isBad: true };
+  if (freshness === 'outdated' || freshness === 'unsupported') return { title: msg('outdated'), subtitle: msg('outdatedWhy'), isBad: true };
   if (freshness === 'checking') return { title: msg('checking'), subtitle: '' };
 
   const down = notices.flatMap(({ level, verdict }) => (level === 'down' && verdict ? [verdict] : []));
@@ -131,10 +139,11 @@ function headlineOf(cluster: Cluster, notices: readonly Notice[]): { title: stri
   const problems = notices.filter(({ level }) => level === 'bad').length;
   if (problems) return { title: msg('look', { n: problems }), subtitle: msg('attention') };
   const report = cluster.status.report.value;
-  const sites = report?.Sites.filter(({ State }) => needsAttention(State)).map(({ Route }) => Route) ?? [];
+  const sites = report?.Sites.filter(({ State }) => needsAttention(State)).map(({ Route, Workload }) => Route || Workload) ?? [];
   if (sites.length) return { title: msg('sitesDown', { n: sites.length }), subtitle: msg('silent', listNames(sites)), isBad: true };
   // The status can have a problem a few seconds before the feed does.
   if (report?.Problems.length && cluster.problems.value.every(({ hint }) => hint)) return { title: msg('checking'), subtitle: '' };
+  if (awaitsVerdict(cluster)) return { title: msg('checking'), subtitle: '' };
 
   const verdicts = verdictsOf(cluster);
   const unknown = verdicts.filter(({ State }) => isUnknown(State)).map(({ Name }) => Name);
@@ -142,10 +151,10 @@ function headlineOf(cluster: Cluster, notices: readonly Notice[]): { title: stri
   const starting = verdicts.filter(({ State }) => State === 'starting').map(({ Name }) => Name);
   if (starting.length) return { title: msg('starting'), subtitle: msg('startingWhy', listNames(starting)) };
   const swarm = cluster.info.value?.swarm;
-  return { title: msg('well'), subtitle: msg(swarm === 'none' ? 'alone' : swarm === 'worker' ? 'worker' : verdicts.length ? 'allAnswer' : 'noServices') };
+  return { title: msg('well'), subtitle: msg(swarm === 'worker' ? 'worker' : verdicts.length ? 'allAnswer' : 'noServices') };
 }
 
-export function HealthSummary() {
+export function HealthSummary({ opensPages = false }: { opensPages?: boolean }) {
   const view = useViewState();
   const { cluster } = view;
   const notices = useComputed(() => noticesOf(cluster)).value;
@@ -160,7 +169,10 @@ export function HealthSummary() {
   const max = hasOverflow ? capacity - 1 : capacity;
   const shown = notices.slice(0, max);
   const positions = useRef<(string | null)[]>([]);
-  positions.current = assignPositions(positions.current.slice(0, max), shown.map((notice) => notice.key));
+  // The first status completes the list, which is then placed by severity.
+  const hadStatus = useRef(false);
+  positions.current = assignPositions(hadStatus.current ? positions.current.slice(0, max) : [], shown.map((notice) => notice.key));
+  hadStatus.current = cluster.status.report.value !== null;
 
   return (
     <section class="health-summary">
@@ -172,11 +184,11 @@ export function HealthSummary() {
         {!notices.length && <Facts cluster={cluster} capacity={capacity} />}
         {positions.current.map((key, position) => {
           const notice = shown.find((item) => item.key === key);
-          return notice ? <NoticeButton key={notice.key} notice={notice} /> : <span key={position} />;
+          return notice ? <NoticeButton key={notice.key} notice={notice} opensPage={opensPages} /> : <span key={position} />;
         })}
-        {narrow.value && notices.length > 0 && <LatestEvents cluster={cluster} max={max - positions.current.length} />}
+        {narrow.value && !opensPages && notices.length > 0 && <LatestEvents cluster={cluster} max={max - positions.current.length} />}
         {hasOverflow && (
-          <button type="button" class="notice info more" data-key="notice-more" onClick={(event) => view.open({ kind: 'news' }, event)}>
+          <button type="button" class="notice info more" data-key="notice-more" onClick={(event) => open(view, { kind: 'news' }, event, opensPages)}>
             <span />
             <span class="title">{msg('more', { n: notices.length - shown.length })}</span>
             <span class="why">{msg('all')}</span>

@@ -4,17 +4,20 @@ import { isViewer } from '../api/session';
 import { Age } from '../components/age';
 import { Command } from '../components/command';
 import { Tasks } from '../service/tasks';
-import { Stats, formatMemory, useStats } from '../service/stats';
+import { Stats, useStats } from '../service/stats';
+import { hrefOf } from '../state/addresses';
 import { isResponding } from '../state/cards';
 import { useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
+import { formatMemory } from '../text/sizes';
 import { describeRole, downLabel } from './format';
 import { UsageSection } from './host_usage';
 import { NodePaths } from './node_paths';
 
 const msg = defineMessages({
+  page: ['Usage, disk and events', 'Uso, disco y eventos'],
   address: ['Address', 'Dirección'],
   machine: ['CPU', 'CPU'],
   cores: ['{arch}, {n} core|{arch}, {n} cores', '{arch}, {n} núcleo|{arch}, {n} núcleos'],
@@ -48,6 +51,7 @@ export function NodePanel({ node }: { node: NodeRow }) {
         <p class={isUp ? 'muted' : 'bad'}>
           {isUp ? describeRole(node) : <Age since={node.since ?? 0} format={(t) => msg('silent', { silent: downLabel(), t })} />}
         </p>
+        {!isViewer && <a class="to-page" href={hrefOf('nodes', node.id)}>{msg('page')}</a>}
         <dl class="stats two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
         {isUp && <UsageSection node={node.id} />}
         {!isUp && (
@@ -62,7 +66,7 @@ export function NodePanel({ node }: { node: NodeRow }) {
           <h3>{msg('tasks')} <span class="muted">{running}</span></h3>
           {cards.length ? <Tasks cards={cards} stats={stats} isNodeView /> : <p class="muted">{msg('none')}</p>}
         </section>
-        {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && cluster.status.freshness.value === 'unsupported' && <Stats stats={stats} isPublished={false} />}
+        {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && !isViewer && !cluster.rights.has('overview') && <Stats stats={stats} isPublished={false} />}
         {isUp && <NodePaths node={node} />}
         {labels.length > 0 && (
           <section>

@@ -1,14 +1,13 @@
 // Lists the notices about the cluster, most severe first: the nodes, the updates, the verdicts on the workloads, and
 // then the rest of the daemon's list of problems.
-import type { Shape } from '../state/cards';
 import { type Card, isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
-import type { SelectedItem } from '../state/view_state';
 import { shortImage } from '../state/events';
 import { type NodeRow, type PathProblem, type ServiceRow } from '../state/rows';
 import { type Verdict, needsAttention } from '../state/verdict';
 import { defineMessages } from '../text/messages';
 import { describePathProblem } from './node_paths';
+import type { Notice } from './notice';
 import { problemNotices } from './problems';
 import { asSentence, failureLong } from './format';
 import { cardsByService, serviceOf, verdictsOf } from './verdicts';
@@ -36,22 +35,6 @@ const msg = defineMessages({
   count: ['{a} of {b} tasks working.', '{a} de {b} tareas funcionan.'],
   down: ['{service} is down', '{service} está caído'],
 });
-
-export interface Notice {
-  key: string;
-  /** 'down' is an outage, 'bad' needs attention, and 'info' is informational. */
-  level: 'down' | 'bad' | 'info';
-  shape: Shape;
-  hue?: number;
-  title: string;
-  /** The start time, if the detail includes an age. */
-  since?: number;
-  detail: (age: string) => string;
-  selection: SelectedItem;
-  /** It stands for an entry of the daemon's list of problems. */
-  isListed?: boolean;
-  verdict?: Verdict;
-}
 
 function nodeNotice(cluster: Cluster, node: NodeRow, managersLeft: number, managers: number): Notice {
   const moved = cluster.cardsOn(node.id).value.filter((card) => card.shape === 'gone').length;
@@ -118,7 +101,7 @@ function recoveryNotice(cluster: Cluster, service: ServiceRow, cards: readonly C
 
 function workloadNotices(cluster: Cluster): Notice[] {
   const cards = cardsByService(cluster);
-  const verdicts = verdictsOf(cluster, cards);
+  const verdicts = verdictsOf(cluster);
   const broken = verdicts.filter(({ State }) => needsAttention(State));
   const brokenIds = new Set(broken.map(({ ID }) => ID));
   const changes = cluster.services.value.flatMap((service) => {

@@ -1,7 +1,7 @@
 // Describes why a task is pending, for a single node or as a summary of all nodes.
 import type { NodeReason, PendingReason } from '../state/rows';
-import { formatNumber, defineMessages } from '../text/messages';
-import { scaleBytes } from './format';
+import { defineMessages } from '../text/messages';
+import { formatMemory } from '../text/sizes';
 
 const msg = defineMessages({
   down: ['is down', 'está caído'],
@@ -25,11 +25,6 @@ const msg = defineMessages({
   and: ['{a} and {b}', '{a} y {b}'],
 });
 
-const memory = (bytes = 0): string => {
-  const [value, unit] = scaleBytes(bytes);
-  return `${formatNumber(value)} ${unit}`;
-};
-
 /** Returns "disk=ssd" for the constraint "node.labels.disk==ssd". */
 function labelOf(reason: NodeReason): string | undefined {
   const [, key, value] = /^node\.labels\.([^=!]+)==(.*)$/.exec(reason.what ?? '') ?? [];
@@ -43,7 +38,7 @@ export function describeNodeReason(reason: NodeReason): string {
     case 'constraint':
       return label ? msg('label', { what: label }) : msg('constraint', { what });
     case 'memory':
-      return msg('memory', { free: memory(free), needed: memory(needed) });
+      return msg('memory', { free: formatMemory(free), needed: formatMemory(needed) });
     case 'processors': case 'resource':
       return msg(reason.reason, { what, free: free ?? 0, needed });
     case 'port': case 'down': case 'not-ready': case 'drained': case 'paused': case 'release': case 'platform': case 'replicas':
@@ -60,7 +55,7 @@ export function describePendingReason(pending: PendingReason | undefined, nodeNa
   const nodes = pending?.nodes ?? [];
   const label = nodes.map(labelOf).find(Boolean);
   const lacksMemory = nodes.find((reason) => reason.reason === 'memory');
-  const needs = [label, lacksMemory && msg('freeMemory', { needed: memory(lacksMemory.needed) })].filter((item) => item !== undefined);
+  const needs = [label, lacksMemory && msg('freeMemory', { needed: formatMemory(lacksMemory.needed) })].filter((item) => item !== undefined);
   if (!needs.length) return msg('none');
   return msg('needs', { what: needs.length > 1 ? msg('and', { a: needs[0], b: needs[1] }) : needs[0] });
 }

@@ -1,12 +1,12 @@
 // Renders published ports as links.
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { isViewer } from '../api/session';
+import { isServedByDaemon, isViewer } from '../api/session';
 import { type ForwardedPorts, isLabAddress, useForwardedPorts } from '../api/forwarded_ports';
 import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
-import type { PortRow, ServiceRow } from '../state/rows';
+import { type PortRow, type ServiceRow, privateSwarmAddress } from '../state/rows';
 import { defineMessages } from '../text/messages';
 
 const msg = defineMessages({
@@ -20,31 +20,35 @@ const ForwardedPortsContext = createContext<ForwardedPorts>(new Map());
 /** Provides the lab's forwarded ports to every PortLink below it. */
 export function ForwardedPortsProvider({ children }: { children: preact.ComponentChildren }) {
   const { cluster } = useViewState();
-  const isLab = !isViewer && cluster.nodes.value.some((node) => node.id === cluster.info.value?.me && isLabAddress(node.address ?? ''));
+  const isLab = !isViewer && !isServedByDaemon && cluster.nodes.value.some((node) => node.id === cluster.info.value?.me && isLabAddress(node.address ?? ''));
   const ports = isLab ? cluster.services.value.flatMap((service) => (service.ports ?? []).filter(isLink).map((port) => port.published ?? 0)) : [];
   return <ForwardedPortsContext.Provider value={useForwardedPorts(ports, true)}>{children}</ForwardedPortsContext.Provider>;
 }
 
-/** An ingress port is reachable on the connected node. A host port is reachable only on a node that runs a task. */
-function hostOf(cluster: Cluster, service: ServiceRow, port: PortRow): string {
+/** The browser has reached the connected node under the page's own host name, unless `panal ui` is in between. */
+function hostOf(cluster: Cluster, node: string | undefined): string {
   void cluster.nodes.value;
-  const task = port.mode === 'host' && cluster.tasksOf(service.id).find((item) => item.state === 'running' && isResponding(cluster.node(item.node)));
-  const { address } = cluster.node(task ? task.node : cluster.info.value?.me) ?? {};
-  return address && address !== '0.0.0.0' ? address : location.hostname;
+  const { address } = cluster.node(node ?? cluster.info.value?.me) ?? {};
+  const isUsable = address && address !== '0.0.0.0' && address !== privateSwarmAddress && !(isServedByDaemon && cluster.isLocal(node));
+  return isUsable ? address : location.hostname.replace(/[[\]]/g, '');
 }
 
-export function PortLink({ service, port, showHost }: { service: ServiceRow; port: PortRow; showHost?: boolean }) {
+/** Without `text`, the link shows its host and port. */
+export function AddressLink({ node, port, text }: { node: string | undefined; port: PortRow; text?: string | undefined }) {
   const { cluster } = useViewState();
   const localPort = useContext(ForwardedPortsContext).get(port.published ?? 0);
-  if (!isLink(port)) return null;
-  const host = localPort ? '127.0.0.1' : hostOf(cluster, service, port);
+  const host = localPort ? '127.0.0.1' : hostOf(cluster, node);
   if (isViewer && isLabAddress(host)) return null; // Viewers cannot reach the lab.
   const isSecure = [port.published, port.target].some((item) => item === 443 || item === 8443);
   const address = `${host.includes(':') ? `[${host}]` : host}:${localPort ?? port.published}`;
   const label = msg('port', { port: String(port.published) });
-  return (
-    <a class="port" href={`${isSecure ? 'https' : 'http'}://${address}/`} target="_blank" rel="noreferrer" title={label} aria-label={label}>
-      {showHost ? address : `:${port.published}`}
-    </a>
-  );
+  return <a class="port" href={`${isSecure ? 'https' : 'http'}://${address}/`} target="_blank" rel="noreferrer" title={label} aria-label={label}>{text ?? address}</a>;
+}
+
+/** An ingress port is reachable on the connected node. A host port is reachable only on a node that runs a task. */
+export function PortLink({ service, port, showHost }: { service: ServiceRow; port: PortRow; showHost?: boolean }) {
+  const { cluster } = useViewState();
+  if (!isLink(port)) return null;
+  const task = port.mode === 'host' ? cluster.tasksOf(service.id).find((item) => item.state === 'running' && isResponding(cluster.node(item.node))) : undefined;
+  return <AddressLink node={task?.node} port={port} text={showHost ? undefined : `:${port.published}`} />;
 }

@@ -4,7 +4,7 @@ import { Command } from '../components/command';
 import type { Cluster } from '../state/cluster';
 import type { Problem } from '../state/rows';
 import { defineMessages } from '../text/messages';
-import type { Notice } from './notices';
+import type { Notice } from './notice';
 
 const msg = defineMessages({
   volume: ['Volume {name}', 'Volumen {name}'],

@@ -1,7 +1,7 @@
 // Lists recent events, for the whole cluster or for one service.
 import { Age } from '../components/age';
 import { Icon } from '../components/icon';
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
 import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
 import { type ClusterEvent, type EventKind } from '../state/events';

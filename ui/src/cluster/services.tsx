@@ -1,20 +1,20 @@
 // The list of services in the sidebar, with links to their published ports.
 import { useComputed } from '@preact/signals';
-import { isViewer } from '../api/session';
+import { isServedByDaemon, isViewer } from '../api/session';
 import { Icon } from '../components/icon';
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
 import { useViewState } from '../state/view_state';
 import { type ServiceRow, formatTaskCount } from '../state/rows';
 import { needsAttention } from '../state/verdict';
 import { defineMessages } from '../text/messages';
 import { PortLink, isLink } from './ports';
 import { shapeLabel } from './format';
-import { Overview } from './overview';
 import { serviceOf, verdictsOf } from './verdicts';
 
 const msg = defineMessages({
   title: ['Services', 'Servicios'],
   stack: ['Stack {stack}', 'Stack {stack}'],
+  project: ['Project {stack}', 'Proyecto {stack}'],
   create: ['New service', 'Servicio nuevo'],
   none: ['No services are running yet.', 'Todavía no hay servicios en ejecución.'],
   tour: ['Take the guided tour', 'Hacer el recorrido guiado'],
@@ -67,14 +67,13 @@ export function Services() {
       </div>
       {all.length > 0 && !matching.length && <p class="muted">{msg('noMatch')}</p>}
       {!all.length && <p class="muted">{msg('none')}</p>}
-      {!all.length && !isViewer && <a class="button first-step" href="#/playground">{msg('tour')}</a>}
+      {!all.length && !isViewer && !isServedByDaemon && <a class="button first-step" href="#/playground">{msg('tour')}</a>}
       {groupByStack(matching).map(([stack, services]) => (
         <section key={stack}>
-          {stack && <h3 class="muted small">{msg('stack', { stack })}</h3>}
+          {stack && <h3 class="muted small">{msg(services[0]?.mode === 'container' ? 'project' : 'stack', { stack })}</h3>}
           <ul class="services">{services.map((service) => <Line key={service.id} service={service} isBroken={broken.has(service.id)} />)}</ul>
         </section>
       ))}
-      <Overview />
       <ul class="legend" aria-label={msg('legend')}>
         {legendShapes.map((shape) => <li key={shape}><Icon of={shape} tone={shape === 'fail' ? 'bad' : ''} />{shapeLabel(shape)}</li>)}
       </ul>

@@ -2,6 +2,7 @@
 // daemon.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../api/client';
 import { defineMessages } from '../text/messages';
 import { Command } from './command';
 
@@ -27,21 +28,23 @@ interface Props extends Confirmation {
   close: () => void;
   /** False while closing the form would hide the result of an operation that goes on. */
   canCancel?: boolean;
+  /** `execute` closes the form itself, or replaces it with its result. */
+  staysOpen?: boolean;
   children?: ComponentChildren;
 }
 
-export function ConfirmForm({ title, effects, warnings = [], command, submitLabel, isReady = true, canCancel = true, execute, close, children }: Props) {
+export function ConfirmForm({ title, effects, warnings = [], command, submitLabel, isReady = true, canCancel = true, staysOpen = false, execute, close, children }: Props) {
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
   const [serverError, setServerError] = useState('');
-  useEffect(() => form.current?.querySelector<HTMLElement>('input, select, textarea, .go, .button')?.focus(), []);
+  useEffect(() => form.current?.querySelector<HTMLElement>('input, select, textarea, .button')?.focus(), []);
   const submit = (event: Event) => {
     event.preventDefault();
     if (!isReady || isBusy || !submitLabel) return;
     setBusy(true);
     setServerError('');
-    execute().then(close, (error: unknown) => {
-      setServerError(error instanceof Error ? error.message : String(error));
+    execute().then(staysOpen ? undefined : close, (error: unknown) => {
+      setServerError(messageOf(error));
       setBusy(false);
     });
   };

@@ -1,5 +1,5 @@
 // Draws a node's tasks as hexagonal cells in a single SVG element.
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
 import { shapes, glyphs } from './shapes';
 
 export interface Cell {

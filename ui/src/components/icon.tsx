@@ -1,4 +1,4 @@
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
 import { type Glyph, shapes, glyphs } from './shapes';
 
 /** A decorative icon. Screen readers skip it, so it needs adjacent text or a labelled parent. */

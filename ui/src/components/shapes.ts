@@ -1,6 +1,6 @@
 // The 16 by 16 icons for task states and buttons. Each is a single path that is filled ("f"), stroked ("l") or dashed
 // ("d"), which keeps a honeycomb with thousands of cells small.
-import type { Shape } from '../state/cards';
+import type { Shape } from '../state/rows';
 
 type Drawing = readonly [how: 'f' | 'l' | 'd', path: string];
 
@@ -24,6 +24,9 @@ export const glyphs = {
   plug: ['l', 'M5.5 1.5V5M10.5 1.5V5M3.5 5h9v2.5a4.5 4.5 0 0 1-9 0zM8 12v2.5'],
   cut: ['l', 'M5 8h1M10 8h1M9.5 3.5l-3 9M4.8 8a1.8 1.8 0 1 1-3.6 0 1.8 1.8 0 0 1 3.6 0zM14.8 8a1.8 1.8 0 1 1-3.6 0 1.8 1.8 0 0 1 3.6 0z'],
   dot: ['f', 'M8 6.4a1.6 1.6 0 1 0 0 3.2 1.6 1.6 0 0 0 0-3.2z'],
+  search: ['l', 'M11 11l3.5 3.5M7 2a5 5 0 1 0 0 10A5 5 0 0 0 7 2z'],
+  user: ['l', 'M8 2a3 3 0 1 0 0 6 3 3 0 0 0 0-6zM2.5 14c.7-2.3 2.8-3.3 5.5-3.3s4.8 1 5.5 3.3'],
+  stop: ['f', 'M4 4h8v8H4z'],
   close: ['l', 'M4 4l8 8M12 4l-8 8'],
 } satisfies Record<string, Drawing>;
 

@@ -1,6 +1,6 @@
 // An embedded terminal for a task or a lab node.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { dark } from '../theme/theme';
+import { dark, resolveColor } from '../theme/theme';
 import type { Session } from '../terminal/terminal';
 import { defineMessages } from '../text/messages';
 
@@ -12,19 +12,11 @@ const msg = defineMessages({
 
 function theme() {
   const style = getComputedStyle(document.documentElement);
-  const color = (name: string) => {
-    const probe = document.createElement('i');
-    probe.style.color = `var(${name})`;
-    document.body.append(probe);
-    const found = getComputedStyle(probe).color;
-    probe.remove();
-    return found;
-  };
   return {
     font: style.getPropertyValue('--mono'),
     colors: {
-      background: color('--surface'), foreground: color('--ink'), cursor: color('--mark'), cursorAccent: color('--surface'),
-      selectionBackground: color('--selection'), black: '#34342f', red: '#c8443a', green: '#4e9a3a', yellow: '#b38600', blue: '#3f7fc4',
+      background: resolveColor('--surface'), foreground: resolveColor('--ink'), cursor: resolveColor('--mark'), cursorAccent: resolveColor('--surface'),
+      selectionBackground: resolveColor('--selection'), black: '#34342f', red: '#c8443a', green: '#4e9a3a', yellow: '#b38600', blue: '#3f7fc4',
       magenta: '#a5609f', cyan: '#1f99a5', white: '#c9c7be', brightBlack: '#77756c', brightRed: '#e5675c', brightGreen: '#6fb85a',
       brightYellow: '#d9a81f', brightBlue: '#6aa5e3', brightMagenta: '#c784c1', brightCyan: '#4abcc8', brightWhite: '#f5f4f1',
     },

@@ -1,8 +1,8 @@
 // Previews the effects of the settings form before it is saved.
 import { satisfiesConstraint } from '../actions/constraints';
-import { type Action, constraintsOf } from '../actions/action';
+import { type Action, type ActionPreview, constraintsOf } from '../actions/action';
 import { type ServiceSpec, hasSameTasks } from '../actions/spec';
-import { type ActionPreview, describeJobRerun, describeRollingUpdate } from '../actions/preview';
+import { describeJobRerun, describeRollingUpdate } from '../actions/rolling_update';
 import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import { type ServiceRow, type TaskRow, isJob } from '../state/rows';

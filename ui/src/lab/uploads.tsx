@@ -1,7 +1,7 @@
 // Uploads files to the current directory of a machine's terminal. An existing file is replaced only after confirmation.
 import { useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api/client';
-import { formatSize } from '../resources/size';
+import { formatSize } from '../text/sizes';
 import type { Lab } from './lab';
 import { msg } from './messages';
 

@@ -2,11 +2,12 @@
 import { useState } from 'preact/hooks';
 import { Command } from '../components/command';
 import { ConfirmForm } from '../components/confirm_form';
+import { LoadState } from '../components/page';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { RestoreForm, type Restored, formatDate } from './restore_form';
-import { formatSize } from './size';
-import { refreshAfter, useResourceList } from './use_resource_list';
+import { formatSize } from '../text/sizes';
+import { type Resource, refreshAfter, useResource } from '../state/use_resource';
 
 const msg = defineMessages({
   title: ['Backups', 'Copias de seguridad'],
@@ -69,15 +70,16 @@ function RestoreResult({ result: { Name, Node, Time, Previous, Warning } }: { re
   );
 }
 
-/** Renders nothing for a daemon that has no backups, such as an older one. */
-export function Backups() {
+export const useBackupStatus = () => useResource<BackupStatus>('/panal/backups', { pollMs, ignoresEvents: true });
+
+export function Backups({ status: loaded, restoresVolumes = false }: { status: Resource<BackupStatus>; restoresVolumes?: boolean }) {
   const { engine } = useViewState().cluster;
-  const { rows: [status], lastError } = useResourceList<BackupStatus, BackupStatus>('/panal/backups', true, pollMs, (body) => [body]);
+  const { value: status, error: lastError } = loaded;
   const [open, setOpen] = useState<'run' | 'restore'>();
   const [requested, setRequested] = useState(0);
   const [restored, setRestored] = useState<Restored>();
   const [isRestoring, setRestoring] = useState(false);
-  if (!status) return null;
+  if (!status) return <LoadState of={loaded} />;
 
   const { Target: target, Paused: isPaused, State: state } = status;
   const close = () => setOpen(undefined);
@@ -88,12 +90,12 @@ export function Backups() {
   const run = () => refreshAfter(engine.post<number>('/panal/backups/run').then(setRequested));
   const progress = isPaused ? msg('paused') : state.Activity ? msg('running', { activity: state.Activity }) : requested > state.ServedBackup && msg('waiting');
   return (
-    <section class="full-width backups">
+    <section class="backups">
       <div class="title">
         <h2>{msg('title')}</h2>
         <div>
-          {target && (['run', 'restore'] as const).map((form) => (
-            <button key={form} type="button" class="quiet" aria-expanded={open === form} disabled={isRestoring} onClick={() => toggle(form)}>{msg(form)}</button>
+          {target && (restoresVolumes ? ['run', 'restore'] as const : ['run'] as const).map((form) => (
+            <button key={form} type="button" class="button" aria-expanded={open === form} disabled={isRestoring} onClick={() => toggle(form)}>{msg(form)}</button>
           ))}
         </div>
       </div>

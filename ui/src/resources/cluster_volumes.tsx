@@ -1,11 +1,12 @@
 // The table of cluster volumes, with each one's primary node, replicas and lag.
+import { hrefOf } from '../state/addresses';
 import { formatAge } from '../state/clock';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
-import { formatSize } from './size';
-import { type Row, Table } from './table';
-import { refreshAfter, useResourceList } from './use_resource_list';
+import { formatSize } from '../text/sizes';
+import { type Row, Table } from '../components/table';
+import { refreshAfter, useResource } from '../state/use_resource';
 
 const msg = defineMessages({
   title: ['Cluster volumes', 'Volúmenes del clúster'],
@@ -70,16 +71,16 @@ function StateCell({ status }: { status: ClusterVolume['Status'] }) {
   );
 }
 
-/** Renders nothing unless the swarm has cluster volumes. */
-export function ClusterVolumes() {
+/** With `isOptional`, it renders nothing unless the swarm has cluster volumes. */
+export function ClusterVolumes({ isOptional }: { isOptional: boolean }) {
   const { cluster } = useViewState();
-  const { rows: volumes } = useResourceList<ClusterVolume>('/panal/cluster-volumes', cluster.info.value?.swarm === 'manager', pollMs);
-  if (!volumes.length) return null;
+  const volumes = useResource<ClusterVolume[]>(cluster.info.value?.swarm === 'manager' && '/panal/cluster-volumes', { pollMs }).value ?? [];
+  if (isOptional && !volumes.length) return null;
   const rows = volumes.map(({ Name: name, Status: status }): Row => ({
     key: name,
     text: [name, status.Primary, ...status.Replicas.map((replica) => replica.Node), ...status.Services].join(' '),
     cells: [
-      name,
+      status.Primary && cluster.rights.has('admin') ? <a class="name" href={hrefOf('storage', 'volumes', status.Primary, name)}>{name}</a> : name,
       <StateCell status={status} />,
       <span class="whole">{status.Primary && status.State !== 'unknown' && formatSize(status.SizeBytes)}</span>,
       status.Primary,
@@ -93,5 +94,5 @@ export function ClusterVolumes() {
     },
   }));
   const headings = [msg('name'), msg('state'), msg('size'), msg('primary'), msg('replicas'), msg('usedBy')];
-  return <Table title={msg('title')} headings={headings} rows={rows.sort((a, b) => a.key.localeCompare(b.key))} note={msg('note')} isWide />;
+  return <Table title={msg('title')} headings={headings} rows={rows.sort((a, b) => a.key.localeCompare(b.key))} note={msg('note')} />;
 }

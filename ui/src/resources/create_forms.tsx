@@ -1,10 +1,12 @@
 // The forms that create volumes, networks, secrets and configs. A secret's content stays in its field until it is sent.
 import { useRef, useState } from 'preact/hooks';
 import { ConfirmForm } from '../components/confirm_form';
+import { Entry } from '../components/fields';
 import { useViewState } from '../state/view_state';
+import { base64 } from '../text/base64';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
-import { refreshAfter } from './use_resource_list';
+import { refreshAfter } from '../state/use_resource';
 import type { ResourceKind } from './users';
 
 const msg = defineMessages({
@@ -31,25 +33,10 @@ const msg = defineMessages({
 const switches = ['attachable', 'internal', 'encrypted'] as const;
 type Switch = (typeof switches)[number];
 
-function base64(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return btoa(text);
-}
-
 interface Props {
   kind: ResourceKind;
   title: string;
   close: () => void;
-}
-
-function Entry({ label, value, change, hint = '' }: { label: string; value: string; change: (value: string) => void; hint?: string }) {
-  return (
-    <label class="line">
-      <span>{label}</span>
-      <input class="field" value={value} placeholder={hint} autocomplete="off" autocapitalize="off" spellcheck={false} onInput={(event) => change(event.currentTarget.value.trim())} />
-    </label>
-  );
 }
 
 function NewFile({ kind, title, close }: Props & { kind: 'secret' | 'config' }) {

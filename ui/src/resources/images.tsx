@@ -1,17 +1,19 @@
-// The table of images with their nodes and users. Pulls and removals apply to the connected node.
+// The table of images with their nodes and users. Removals apply to all nodes, and pulls to the connected one.
 import { useSignal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
-import { Age } from '../components/age';
+import { useState } from 'preact/hooks';
+import { messageOf } from '../api/client';
+import { Ago } from '../components/age';
+import { LoadState, MissingNodes } from '../components/page';
+import { useContainers, userName } from '../containers/container_list';
 import { ConfirmForm } from '../components/confirm_form';
 import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
-import { refreshAfter, useResourceList } from './use_resource_list';
+import { isPending, refreshAfter, useEachNode, useResource } from '../state/use_resource';
 import { type Pull, pull, pulls } from './pulls';
-import { formatSize } from './size';
-import { type Row, Table } from './table';
-import { type Container, nameOf } from './users';
+import { formatSize } from '../text/sizes';
+import { type Row, Table } from '../components/table';
 
 const msg = defineMessages({
   images: ['Images', 'Imágenes'],
@@ -20,17 +22,15 @@ const msg = defineMessages({
   on: ['Nodes', 'Nodos'],
   usedBy: ['Used by', 'En uso por'],
   made: ['Created', 'Creada'],
-  ago: ['{t} ago', 'hace {t}'],
   everyNode: ['every node', 'todos los nodos'],
   someNodes: ['{a} of {b} nodes', '{a} de {b} nodos'],
   unnamed: ['untagged', 'sin etiqueta'],
-  unreadable: ['Cannot list the images: {why}', 'No se pueden listar las imágenes: {why}'],
 
   fetch: ['Pull an image', 'Descargar una imagen'],
   image: ['Image', 'Imagen'],
   fetchWhat: [
-    'The image will be pulled to {me}, the node that the web UI is connected to, using your saved registry credentials. Other nodes pull it when a task needs it.',
-    'La imagen se descargará en {me}, el nodo al que está conectada la interfaz, con tus credenciales guardadas del registro. Los demás nodos la descargan cuando una tarea la necesita.',
+    'The image will be pulled to {me}, the node that the web UI is connected to. Other nodes pull it when a task needs it.',
+    'La imagen se descargará en {me}, el nodo al que está conectada la interfaz. Los demás nodos la descargan cuando una tarea la necesita.',
   ],
   fetchGo: ['Pull', 'Descargar'],
   waits: ['waiting', 'en espera'],
@@ -41,20 +41,21 @@ const msg = defineMessages({
   stop: ['Stop', 'Detener'],
   close: ['Close', 'Cerrar'],
 
-  removeHere: ['The image will be removed from {me}.', 'La imagen se borrará de {me}.'],
-  othersKeep: ['Other nodes keep their copies.', 'Los demás nodos conservan su copia.'],
-  removeElsewhere: ['The web UI is connected to {me}, which does not have this image. Run this command on {nodes}:', 'La interfaz está conectada a {me}, que no tiene esta imagen. Ejecuta este comando en {nodes}:'],
+  removeFrom: ['The image will be removed from {nodes}.', 'La imagen se borrará de {nodes}.'],
+  othersKeep: ['Nodes on which a container uses it keep their copies.', 'Los nodos en los que un contenedor la usa conservan su copia.'],
+  eachNode: ['The command acts only on the node where you run it.', 'El comando solo actúa en el nodo donde lo ejecutas.'],
   fetchedAgain: ['The node will pull it again if a task of {services} starts there.', 'El nodo la descargará de nuevo si ahí se inicia una tarea de {services}.'],
   removeGo: ['Remove {name}', 'Borrar {name}'],
 
   prune: ['Remove unused', 'Borrar las no usadas'],
   looking: ['Finding unused images', 'Buscando imágenes sin usar'],
-  pruneWhat: ['No container on {me} uses this image:|No container on {me} uses these {n} images:', 'Ningún contenedor de {me} usa esta imagen:|Ningún contenedor de {me} usa estas {n} imágenes:'],
+  pruneWhat: ['On {node}: {names}', 'En {node}: {names}'],
+  spareTags: ['On {node}, spare tags of images that stay: {names}', 'En {node}, etiquetas sobrantes de imágenes que se quedan: {names}'],
   more: ['and {n} more', 'y {n} más'],
   frees: ['This frees at least {size}. Images are pulled again when they are needed.', 'Esto libera al menos {size}. Las imágenes se descargan de nuevo cuando se necesitan.'],
-  allUsed: ['All images on {me} are in use.', 'Todas las imágenes de {me} están en uso.'],
+  allUsed: ['All images are in use, or needed for a rollback.', 'Todas las imágenes están en uso, o hacen falta para volver atrás.'],
   pruneGo: ['Remove 1 image|Remove {n} images', 'Borrar 1 imagen|Borrar {n} imágenes'],
-  freed: ['{size} freed on {me}.', 'Se liberaron {size} en {me}.'],
+  freed: ['{size} freed.', 'Se liberaron {size}.'],
 });
 
 interface ImageRow {
@@ -135,59 +136,70 @@ function Pulls() {
 
 // ---- Removing
 
-/** Removes every tag of an image from the connected node. For other nodes, only the command is shown. */
-function removalOf(cluster: Cluster, { id, tags = [], nodes = [] }: ImageRow, services: readonly string[]): NonNullable<Row['removal']> {
-  const me = cluster.info.value?.me ?? '';
-  const isLocal = nodes.includes(me);
-  const names = tags.length ? tags : [id];
+/** Goes on after a failure, and then reports those of all nodes. */
+async function onEachNode(cluster: Cluster, nodes: readonly string[], change: (node: string) => Promise<unknown>): Promise<void> {
+  const errors: string[] = [];
+  for (const node of nodes) await change(node).catch((error: unknown) => errors.push(`${cluster.nodeName(node)}: ${messageOf(error)}`));
+  if (errors.length) throw new Error(errors.join('\n'));
+}
+
+/** Removes every tag of an image from the `free` nodes, on which no container uses it. */
+function removalOf(cluster: Cluster, { id, tags = [], nodes = [] }: ImageRow, free: readonly string[], services: readonly string[]): NonNullable<Row['removal']> {
   const title = tags[0] ?? shortId(id);
-  const values = { me: cluster.nodeName(me), nodes: nodes.map((node) => cluster.nodeName(node)).join(', '), services: services.join(', '), name: title };
-  const remove = async () => {
-    for (const name of names) await cluster.engine.del(`/images/${encodeURIComponent(name)}`);
+  const values = { nodes: free.map((node) => cluster.nodeName(node)).join(', '), services: services.join(', '), name: title };
+  // On another node, one of these tags may name another image.
+  const remove = async (node: string) => {
+    const images = await cluster.engine.get<{ Id: string; RepoTags?: string[] | null }[]>(cluster.pathOn(node, '/images/json'));
+    const own = images.find(({ Id }) => Id === id);
+    const names = own?.RepoTags?.length ? own.RepoTags : own ? [id] : [];
+    for (const name of names) await cluster.engine.del(cluster.pathOn(node, `/images/${encodeURIComponent(name)}`));
   };
   return {
     title,
-    effects: isLocal ? [msg('removeHere', values), ...(nodes.length > 1 ? [msg('othersKeep')] : [])] : [msg('removeElsewhere', values)],
-    warnings: isLocal && services.length ? [msg('fetchedAgain', values)] : [],
+    effects: [msg('removeFrom', values), ...(free.length < nodes.length ? [msg('othersKeep')] : []), ...(free.every((node) => cluster.isLocal(node)) ? [] : [msg('eachNode')])],
+    warnings: services.length ? [msg('fetchedAgain', values)] : [],
     command: `panal rmi ${(tags.length ? tags : [shortId(id)]).map(shellQuote).join(' ')}`,
-    ...(isLocal && { submitLabel: msg('removeGo', values) }),
-    execute: () => refreshAfter(remove()),
+    submitLabel: msg('removeGo', values),
+    execute: () => refreshAfter(onEachNode(cluster, free, remove)),
   };
 }
 
-interface Usage {
-  Images: { Id: string; RepoTags?: string[] | null; Size: number; SharedSize: number; Containers: number }[] | null;
+interface PrunePreview {
+  Images: { Id: string; Tags: string[] }[];
+  Untagged: string[];
+  ReclaimableBytes: number;
 }
 
 const maxListed = 12;
+const maxUsers = 3;
+const allUnused = `filters=${encodeURIComponent(JSON.stringify({ dangling: ['false'] }))}`;
+
+const listNames = (names: readonly string[], max = maxListed): string => [...names.slice(0, max), ...(names.length > max ? [msg('more', { n: names.length - max })] : [])].join(', ');
 
 function PruneForm({ title, close, onFreed }: { title: string; close: () => void; onFreed: (bytes: number) => void }) {
   const { cluster } = useViewState();
-  const [unused, setUnused] = useState<NonNullable<Usage['Images']> | null>(null);
-  const [loadError, setLoadError] = useState('');
-  useEffect(() => {
-    cluster.engine.get<Usage>('/system/df?type=image').then(
-      (usage) => setUnused((usage.Images ?? []).filter((image) => image.Containers === 0)),
-      (error: unknown) => setLoadError(error instanceof Error ? error.message : String(error)),
-    );
-  }, []);
-  const me = localNodeName(cluster);
-  const n = unused?.length ?? 0;
-  const bytes = (unused ?? []).reduce((sum, image) => sum + image.Size - image.SharedSize, 0);
-  const names = (unused ?? []).map((image) => image.RepoTags?.join(', ') || `${msg('unnamed')} ${shortId(image.Id)}`).sort();
-  const listed = [...names.slice(0, maxListed), ...(n > maxListed ? [msg('more', { n: n - maxListed })] : [])].join(', ');
-  const effects = n ? [`${msg('pruneWhat', { n, me })} ${listed}`, msg('frees', { size: formatSize(bytes) })] : [msg(unused ? 'allUsed' : 'looking', { me })];
+  const previews = useEachNode<PrunePreview>(`/panal/image-prune-preview?${allUnused}`, { ignoresEvents: true });
+  const found = previews.flatMap(({ node, value }) => (value?.Images.length ? [{ node, ...value }] : []));
+  const isComplete = !previews.some(isPending);
+  const n = found.reduce((sum, { Images: images }) => sum + images.length, 0);
+  const lists = found.flatMap(({ node, Images: images, Untagged }) => [
+    msg('pruneWhat', { node: node.name, names: listNames(images.map(({ Id, Tags }) => Tags.join(', ') || `${msg('unnamed')} ${shortId(Id)}`).sort()) }),
+    ...(Untagged.length ? [msg('spareTags', { node: node.name, names: listNames(Untagged) })] : []),
+  ]);
+  const total = !isComplete ? msg('looking') : n ? msg('frees', { size: formatSize(found.reduce((sum, item) => sum + item.ReclaimableBytes, 0)) }) : previews.some(({ value }) => value) && msg('allUsed');
   const execute = async () => {
-    const filters = encodeURIComponent(JSON.stringify({ dangling: ['false'] }));
-    const call = cluster.engine.post<{ SpaceReclaimed: number }>(`/images/prune?filters=${filters}`);
-    await refreshAfter(call);
-    onFreed((await call).SpaceReclaimed);
+    let freed = 0;
+    const prune = async (node: string) => { freed += (await cluster.engine.post<{ SpaceReclaimed: number }>(cluster.pathOn(node, `/images/prune?${allUnused}`))).SpaceReclaimed; };
+    await refreshAfter(onEachNode(cluster, found.map(({ node }) => node.id), prune));
+    onFreed(freed);
   };
   return (
     <ConfirmForm
-      title={title} effects={loadError ? [] : effects} warnings={loadError ? [loadError] : []} command="panal image prune --all" {...(n && { submitLabel: msg('pruneGo', { n }) })}
-      execute={execute} close={close}
-    />
+      title={title} effects={[...lists, ...(total ? [total] : []), ...(previews.length > 1 ? [msg('eachNode')] : [])]} command="panal image prune --all"
+      {...(isComplete && n > 0 && { submitLabel: msg('pruneGo', { n }) })} execute={execute} close={close}
+    >
+      <MissingNodes of={previews} />
+    </ConfirmForm>
   );
 }
 
@@ -196,41 +208,42 @@ function PruneForm({ title, close, onFreed }: { title: string; close: () => void
 export function Images() {
   const { cluster } = useViewState();
   const freed = useSignal<number | null>(null);
-  const { rows: images, lastError: loadError } = useResourceList<ImageRow>('/panal/images');
-  const { rows: containers } = useResourceList<Container>('/containers/json?all=1');
-  const services = cluster.services.value;
+  const loaded = useResource<ImageRow[]>('/panal/images');
+  const images = loaded.value ?? [];
+  const { lists, containers } = useContainers();
+  const services = cluster.services.value.filter(({ mode }) => mode !== 'container');
   const sorted = [...images].sort((a, b) => ((a.tags?.[0] ?? '\uffff') < (b.tags?.[0] ?? '\uffff') ? -1 : 1)); // Untagged images come last.
   const names = images.flatMap((image) => image.tags ?? []);
   const isAmbiguous = (tag: string) => names.indexOf(tag) !== names.lastIndexOf(tag);
   const rows = sorted.map((image): Row => {
-    const tags = image.tags ?? [];
+    const { tags = [], nodes = [], size = 0, created = 0 } = image;
     const id = <code class="muted">{shortId(image.id)}</code>;
     const referencing = services.filter((service) => service.image && tags.includes(service.image)).map((service) => service.name);
-    const running = [...new Set(containers.filter((item) => item.ImageID === image.id).map(nameOf))];
-    const all = [...new Set([...referencing, ...running])];
+    const using = containers.filter((item) => item.ImageID === image.id);
+    const free = nodes.filter((node) => !using.some((item) => item.node.id === node));
+    const all = [...new Set([...referencing, ...using.map(userName)])];
     return {
       key: image.id,
-      text: [...tags, ...all, ...(image.nodes ?? []).map((node) => cluster.nodeName(node))].join(' '),
+      text: [...tags, ...all, ...nodes.map((node) => cluster.nodeName(node))].join(' '),
+      order: [tags[0] ?? '\uffff', size, nodes.length, all.join(), created],
       cells: [
-        tags.length ? tags.map((tag) => <div key={tag}><code>{tag}</code> {isAmbiguous(tag) && id}</div>) : <span class="muted">{msg('unnamed')} {id}</span>,
-        formatSize(image.size),
-        <ImageNodes nodes={image.nodes ?? []} />,
-        all.join(', '),
-        image.created ? <Age since={image.created} format={(t) => msg('ago', { t })} /> : '',
+        tags.length ? <div>{tags.map((tag) => <div key={tag}><code>{tag}</code> {isAmbiguous(tag) && id}</div>)}</div> : <span class="muted">{msg('unnamed')} {id}</span>,
+        <span class="whole">{formatSize(size)}</span>, <ImageNodes nodes={nodes} />, listNames(all, maxUsers), <Ago since={created} />,
       ],
-      users: running,
-      removal: removalOf(cluster, image, referencing),
+      users: free.length ? [] : all,
+      removal: removalOf(cluster, image, free, referencing),
     };
   });
-  if (loadError) return <section><h2>{msg('images')}</h2><p class="bad">{msg('unreadable', { why: loadError })}</p></section>;
   const forms = [
     { label: msg('fetch'), show: (title: string, close: () => void) => <PullForm title={title} close={close} /> },
     { label: msg('prune'), show: (title: string, close: () => void) => <PruneForm title={title} close={close} onFreed={(bytes) => { freed.value = bytes; }} /> },
   ];
   return (
-    <Table title={msg('images')} headings={[msg('name'), msg('size'), msg('on'), msg('usedBy'), msg('made')]} rows={rows} forms={forms} right="admin">
+    <Table title={msg('images')} headings={[msg('name'), msg('size'), msg('on'), msg('usedBy'), msg('made')]} rows={rows} forms={forms} right="admin" {...(!loaded.value && { empty: '' })}>
+      <LoadState of={loaded} />
+      <MissingNodes of={lists} />
       <Pulls />
-      {freed.value !== null && <p class="muted" role="status">{msg('freed', { size: formatSize(freed.value), me: localNodeName(cluster) })}</p>}
+      {freed.value !== null && <p class="muted" role="status">{msg('freed', { size: formatSize(freed.value) })}</p>}
     </Table>
   );
 }

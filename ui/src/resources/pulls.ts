@@ -2,7 +2,7 @@
 // continue when the user switches tabs in the UI.
 import { signal } from '@preact/signals';
 import type { ApiClient } from '../api/client';
-import { refreshAfter } from './use_resource_list';
+import { refreshAfter } from '../state/use_resource';
 
 export interface Pull {
   image: string;

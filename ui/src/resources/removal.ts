@@ -3,7 +3,7 @@ import type { Confirmation } from '../components/confirm_form';
 import type { Cluster } from '../state/cluster';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
-import { refreshAfter } from './use_resource_list';
+import { refreshAfter } from '../state/use_resource';
 import type { ResourceKind } from './users';
 
 const msg = defineMessages({

@@ -2,10 +2,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ConfirmForm } from '../components/confirm_form';
 import { useViewState } from '../state/view_state';
-import { defineMessages, language } from '../text/messages';
+import { formatTime } from '../text/dates';
+import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
-import { formatSize } from './size';
-import { refreshAfter } from './use_resource_list';
+import { formatSize } from '../text/sizes';
+import { refreshAfter } from '../state/use_resource';
 
 const msg = defineMessages({
   date: ['Backup', 'Copia'],
@@ -55,7 +56,7 @@ export interface Restored {
 }
 
 /** The routes of backups give times in nanoseconds. */
-export const formatDate = (time: number): string => new Date(time / 1e6).toLocaleString(language.value, { dateStyle: 'medium', timeStyle: 'short' });
+export const formatDate = (time: number): string => formatTime(time / 1e9);
 
 /** Reads from the target, unless `id` is undefined. It never returns the answer for an earlier `id`. */
 function useTarget<T>(route: 'list' | 'show', id: string | undefined): { value?: T; error?: string } {
@@ -71,7 +72,7 @@ function useTarget<T>(route: 'list' | 'show', id: string | undefined): { value?:
 }
 
 const texts = (...list: (string | false | undefined)[]) => list.filter((text): text is string => Boolean(text));
-const backupLabel = (backup: Backup) => texts(formatDate(backup.Time), !backup.Complete && msg('partial'), backup.Foreign && msg('foreign'), backup.Damaged && msg('damaged')).join(', ');
+export const backupLabel = (backup: Backup) => texts(formatDate(backup.Time), !backup.Complete && msg('partial'), backup.Foreign && msg('foreign'), backup.Damaged && msg('damaged')).join(', ');
 const itemKey = (item: BackupItem) => item.ID ?? `${item.Kind}/${item.Name}/${item.Node ?? ''}`;
 
 function itemLabel(item: BackupItem): string {

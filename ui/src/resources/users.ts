@@ -1,7 +1,8 @@
-// Finds the users of a volume, network, secret or config among the services and the connected node's containers.
-import { useViewState } from '../state/view_state';
+// Finds the users of a volume, network, secret or config among the services and the containers of all nodes.
+import { useContainers, userName } from '../containers/container_list';
 import type { ServiceRow } from '../state/rows';
-import { useResourceList } from './use_resource_list';
+import { useResource } from '../state/use_resource';
+import { useViewState } from '../state/view_state';
 
 export type ResourceKind = 'volume' | 'network' | 'secret' | 'config';
 
@@ -14,33 +15,25 @@ interface Spec {
   };
 }
 
-export interface Container {
-  Names: string[];
-  ImageID?: string;
-  Labels?: Record<string, string> | null;
-  Mounts?: { Type?: string; Name?: string }[];
-  NetworkSettings?: { Networks?: Record<string, { NetworkID?: string }> };
-}
-
-/** Returns a container's name, or its service's name if it belongs to a task. */
-export const nameOf = ({ Names, Labels }: Container): string => Labels?.['com.docker.swarm.service.name'] ?? Names[0]?.replace('/', '') ?? '';
-
-export function useResourceUsers(): (kind: ResourceKind, id: string, name: string, node?: string) => string[] {
+export function useResourceUsers(kind: ResourceKind) {
   const { cluster } = useViewState();
-  const about = cluster.info.value;
-  const { rows: specs } = useResourceList<Spec>('/services', about?.swarm === 'manager');
-  const { rows: containers } = useResourceList<Container>('/containers/json?all=1');
-  const uses = (service: ServiceRow, kind: ResourceKind, id: string, node?: string): boolean => {
+  const specs = useResource<Spec[]>(kind !== 'network' && cluster.info.value?.swarm === 'manager' && '/services').value ?? [];
+  const { lists, containers } = useContainers(kind === 'secret' || kind === 'config' ? [] : undefined);
+  const uses = (service: ServiceRow, id: string, node?: string): boolean => {
     if (kind === 'network') return service.networks?.includes(id) ?? false;
     const { ContainerSpec = {} } = specs.find((spec) => spec.ID === service.id)?.Spec.TaskTemplate ?? {};
     if (kind === 'secret') return ContainerSpec.Secrets?.some((item) => item.SecretID === id) ?? false;
     if (kind === 'config') return ContainerSpec.Configs?.some((item) => item.ConfigID === id) ?? false;
-    return (ContainerSpec.Mounts?.some((item) => item.Type === 'volume' && item.Source === id) ?? false) && cluster.tasksOf(service.id).some((task) => task.node === node && task.state === 'running');
+    if (!ContainerSpec.Mounts?.some((item) => item.Type === 'volume' && item.Source === id)) return false;
+    // A service without a running task may return to any copy of its volume.
+    const running = cluster.tasksOf(service.id).filter((task) => task.state === 'running');
+    return !running.length || running.some((task) => task.node === node);
   };
-  return (kind, id, name, node) => {
-    const out = cluster.services.value.filter((service) => uses(service, kind, id, node)).map((service) => service.name);
-    if (kind === 'volume' && (!node || node === about?.me)) out.push(...containers.filter((item) => item.Mounts?.some((mount) => mount.Type === 'volume' && mount.Name === name)).map(nameOf));
-    if (kind === 'network') out.push(...containers.filter((item) => Object.values(item.NetworkSettings?.Networks ?? {}).some((network) => network.NetworkID === id)).map(nameOf));
-    return [...new Set(out)];
+  const usersOf = (id: string, node?: string): string[] => {
+    const attached = containers.filter((item) => (kind === 'volume'
+      ? item.node.id === node && item.Mounts?.some((mount) => mount.Type === 'volume' && mount.Name === id)
+      : Object.values(item.NetworkSettings?.Networks ?? {}).some((network) => network.NetworkID === id)));
+    return [...new Set([...cluster.services.value.filter((service) => uses(service, id, node)).map((service) => service.name), ...attached.map(userName)])];
   };
+  return { usersOf, lists };
 }

@@ -1,18 +1,28 @@
-// The merged logs of a service's tasks: a preview for the sidebar, and a searchable view for the dock.
-import { useComputed, useSignal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+// The merged logs of services and containers: a preview for the sidebar, and a searchable view for pages and the dock.
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api/client';
+import { Choice } from '../components/fields';
+import type { Scope } from '../history/history_api';
+import { LogHistory } from '../history/log_history';
 import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { type LogLine, LogReader, mergeLines } from './log_lines';
+import { LogList, useStickToBottom } from './log_list';
 
 const msg = defineMessages({
   search: ['Search the logs', 'Buscar en los logs'],
+  mode: ['Lines to show', 'Líneas que se muestran'],
+  live: ['Live', 'En vivo'],
+  history: ['History', 'Historial'],
   found: ['{a} of {b} lines', '{a} de {b} líneas'],
   earlier: ['Load earlier lines', 'Cargar líneas anteriores'],
   empty: ['No log output yet.', 'Todavía no hay logs.'],
   nothing: ['No lines match.', 'Ninguna línea coincide.'],
+  searchHistory: ['Search the history', 'Buscar en el historial'],
+  tooMany: ['Only the first {n} containers are followed.', 'Solo se siguen los primeros {n} contenedores.'],
   unreadable: ['Cannot read the logs: {why}', 'No se pueden leer los logs: {why}'],
   lastLines: ['Last lines of the failed task', 'Últimas líneas de la tarea que falló'],
   log: ['Logs of {service}', 'Logs de {service}'],
@@ -20,10 +30,27 @@ const msg = defineMessages({
 
 const maxKept = 20_000;
 const maxShown = 500;
+/** Each source needs a WebSocket, and the daemon limits those of a user. */
+const maxSources = 24;
 const initialTail = 300;
 const batchMs = 100;
 
-function useLog(service: string, tail: number) {
+export type LogSource = { service: string } | { container: string; node: string | undefined; name: string };
+
+/** A row that stands for containers has a source for each. */
+export function logSourcesOf(cluster: Cluster, service: string): LogSource[] {
+  if (cluster.service(service)?.mode !== 'container') return [{ service }];
+  return cluster.tasksOf(service).map((task) => ({ container: task.id, node: task.node, name: cluster.taskName(task) }));
+}
+
+/** Returns the name that the log shows for a task. */
+export function logSourceName(cluster: Cluster, id: string): string {
+  const task = cluster.task(id);
+  if (!task) return id.slice(0, 8);
+  return task.slot ? cluster.taskName(task) : cluster.nodeName(task.node);
+}
+
+function useLog(sources: readonly LogSource[], tail: number) {
   const { cluster } = useViewState();
   const lines = useSignal<readonly LogLine[]>([]);
   const loadError = useSignal('');
@@ -32,6 +59,7 @@ function useLog(service: string, tail: number) {
     let pending: LogLine[] = [];
     let timer: ReturnType<typeof setTimeout> | undefined;
     lines.value = [];
+    loadError.value = '';
     const show = () => {
       timer = undefined;
       lines.value = mergeLines(lines.value, pending, maxKept);
@@ -47,36 +75,17 @@ function useLog(service: string, tail: number) {
       });
     };
     const query = `follow=1&stdout=1&stderr=1&timestamps=1&tail=${tail}`;
-    if (cluster.service(service)?.mode !== 'container') follow(`/services/${service}/logs?${query}&details=1`, new LogReader());
-    else for (const { id } of cluster.tasksOf(service)) follow(`/containers/${id}/logs?${query}`, new LogReader(id));
+    for (const source of sources.slice(0, maxSources)) {
+      if ('service' in source) follow(`/services/${source.service}/logs?${query}&details=1`, new LogReader());
+      else follow(cluster.pathOn(source.node, `/containers/${source.container}/logs?${query}`), new LogReader(source.container));
+    }
     return () => {
       controller.abort();
       clearTimeout(timer);
     };
-  }, [service, tail]);
-  return { lines, lastError: loadError };
-}
-
-/** Keeps a growing list scrolled to the bottom, unless the user has scrolled up. */
-function useStickToBottom(lines: readonly LogLine[]) {
-  const container = useRef<HTMLOListElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => {
-    const list = container.current;
-    if (list && isAtEnd.current) list.scrollTop = list.scrollHeight;
-  }, [lines]);
-  const onScroll = () => {
-    const list = container.current;
-    if (list) isAtEnd.current = list.scrollHeight - list.scrollTop - list.clientHeight < 24;
-  };
-  return { ref: container, onScroll };
-}
-
-/** Returns the name that the log shows for a task. */
-export function logSourceName(cluster: Cluster, id: string): string {
-  const task = cluster.task(id);
-  if (!task) return id.slice(0, 8);
-  return task.slot ? `${cluster.service(task.service)?.name ?? ''}.${task.slot}` : cluster.nodeName(task.node);
+  }, [JSON.stringify(sources), tail]);
+  const names = new Map(sources.flatMap((source) => ('container' in source ? [[source.container, source.name]] : [])));
+  return { lines: lines.value, error: loadError.value, nameOf: ({ task }: LogLine) => names.get(task) ?? logSourceName(cluster, task) };
 }
 
 const maxPreviewLines = 50;
@@ -84,13 +93,13 @@ const maxPreviewLines = 50;
 /** The preview has a fixed height, so that the content below it does not move. */
 export function LogPreview({ service }: { service: string }) {
   const { cluster } = useViewState();
-  const { lines, lastError: loadError } = useLog(service, 10);
-  const scroll = useStickToBottom(lines.value);
-  const placeholder = loadError.value ? msg('unreadable', { why: loadError.value }) : lines.value.length ? '' : msg('empty');
+  const { lines, error, nameOf } = useLog(logSourcesOf(cluster, service), 10);
+  const scroll = useStickToBottom(lines);
+  const placeholder = error ? msg('unreadable', { why: error }) : lines.length ? '' : msg('empty');
   return (
     <ol class="log" {...scroll} tabIndex={0} aria-label={msg('log', { service: cluster.service(service)?.name })}>
       {placeholder && <li class="muted instead">{placeholder}</li>}
-      {lines.value.slice(-maxPreviewLines).map((line) => <li key={line.key}><span class="cut">{logSourceName(cluster, line.task)}</span><span>{line.text}</span></li>)}
+      {lines.slice(-maxPreviewLines).map((line) => <li key={line.key}><span class="cut">{nameOf(line)}</span><span>{line.text}</span></li>)}
     </ol>
   );
 }
@@ -114,31 +123,40 @@ export function LastLines({ task }: { task: string }) {
   return lines.value.length ? <pre class="last-lines" tabIndex={0} aria-label={msg('lastLines')}>{lines.value.map((line) => line.text).join('\n')}</pre> : null;
 }
 
-function Highlighted({ text, term }: { text: string; term: string }) {
-  const index = term ? text.toLowerCase().indexOf(term) : -1;
-  if (index < 0) return <span>{text}</span>;
-  const end = index + term.length;
-  return <span>{text.slice(0, index)}<mark>{text.slice(index, end)}</mark>{text.slice(end)}</span>;
+function LiveLog({ sources, term, label, searchHistory }: { sources: readonly LogSource[]; term: string; label: string; searchHistory: (() => void) | undefined }) {
+  const tail = useSignal(initialTail);
+  const { lines, error, nameOf } = useLog(sources, tail.value);
+  const lower = term.toLowerCase();
+  const found = lower ? lines.filter((line) => `${nameOf(line)} ${line.text}`.toLowerCase().includes(lower)) : lines;
+  return (
+    <>
+      {error && <p class="bad">{msg('unreadable', { why: error })}</p>}
+      {sources.length > maxSources && <p class="muted">{msg('tooMany', { n: maxSources })}</p>}
+      {!found.length && <p class="muted">{msg(lines.length ? 'nothing' : 'empty')}</p>}
+      <LogList lines={found.slice(-maxShown).map((line) => ({ ...line, source: nameOf(line) }))} term={term} label={label} />
+      <div class="below">
+        <span class="muted small" role="status">{msg('found', { a: found.length, b: lines.length })}</span>
+        {lines.length >= tail.value && <button type="button" class="quiet" onClick={() => { tail.value *= 10; }}>{msg('earlier')}</button>}
+        {term && searchHistory && <button type="button" class="quiet" onClick={searchHistory}>{msg('searchHistory')}</button>}
+      </div>
+    </>
+  );
 }
 
-/** Formats a timestamp as local time, such as "14:03:21". */
-const clockTime = (time: string): string => (time ? new Date(time).toLocaleTimeString('en-GB') : '');
+interface LogProps {
+  name: string;
+  sources: readonly LogSource[];
+  /** Whose retained logs can be searched. */
+  scope?: Scope;
+  initialSearch?: string | undefined;
+  /** Further controls next to the search field. */
+  children?: ComponentChildren;
+}
 
-/** `initialSearch` prefills the search field. */
-export function Log({ service, initialSearch = '' }: { service: string; initialSearch?: string | undefined }) {
-  const { cluster } = useViewState();
-  const tail = useSignal(initialTail);
+export function Log({ name, sources, scope, initialSearch = '', children }: LogProps) {
   const search = useSignal(initialSearch);
-  const { lines, lastError: loadError } = useLog(service, tail.value);
-  const found = useComputed(() => {
-    const term = search.value.toLowerCase();
-    if (!term) return lines.value;
-    return lines.value.filter((line) => `${logSourceName(cluster, line.task)} ${line.text}`.toLowerCase().includes(term));
-  }).value;
-  const all = lines.value.length;
-  const name = cluster.service(service)?.name ?? '';
-
-  const scroll = useStickToBottom(found);
+  const mode = useSignal<'live' | 'history'>('live');
+  const label = msg('log', { service: name });
   return (
     <div class="whole-log">
       <div class="search">
@@ -146,20 +164,12 @@ export function Log({ service, initialSearch = '' }: { service: string; initialS
           class="field" type="search" placeholder={msg('search')} aria-label={msg('search')} spellcheck={false} autocomplete="off"
           value={search.value} onInput={(event) => { search.value = event.currentTarget.value; }}
         />
-        <span class="muted small" role="status">{msg('found', { a: found.length, b: all })}</span>
-        {all >= tail.value && <button type="button" class="quiet" onClick={() => { tail.value *= 10; }}>{msg('earlier')}</button>}
+        {children}
+        {scope && <Choice label={msg('mode')} value={mode.value} options={[['live', msg('live')], ['history', msg('history')]] as const} change={(next) => { mode.value = next; }} />}
       </div>
-      {loadError.value && <p class="bad">{msg('unreadable', { why: loadError.value })}</p>}
-      {!found.length && <p class="muted">{msg(all ? 'nothing' : 'empty')}</p>}
-      <ol class="log" {...scroll} tabIndex={0} aria-label={msg('log', { service: name })}>
-        {found.slice(-maxShown).map((line) => (
-          <li key={line.key}>
-            <time>{clockTime(line.time)}</time>
-            <span class="cut">{logSourceName(cluster, line.task)}</span>
-            <Highlighted text={line.text} term={search.value.toLowerCase()} />
-          </li>
-        ))}
-      </ol>
+      {scope && mode.value === 'history'
+        ? <LogHistory key={JSON.stringify(scope)} scope={scope} term={search.value} label={label} />
+        : <LiveLog sources={sources} term={search.value} label={label} searchHistory={scope && (() => { mode.value = 'history'; })} />}
     </div>
   );
 }

@@ -16,6 +16,8 @@ let lineCount = 0; // Shared, so that keys are unique across readers.
 const controlSequences = /\u001b\[[0-9;?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[\u0000-\u0008\u000b-\u001f\u007f]/g;
 const linePattern = /^(\d{4}-\d\d-\d\dT\S+) (?:(?:\S*,)?com\.docker\.swarm\.task\.id=(\w+)\S* )?(.*)$/s;
 
+export const stripControls = (text: string): string => text.replace(controlSequences, '');
+
 const isFramed = (bytes: Uint8Array): boolean => (bytes[0] ?? 3) <= 2 && !bytes[1] && !bytes[2] && !bytes[3];
 
 export class LogReader {
@@ -58,7 +60,7 @@ export class LogReader {
     return all.map((line) => {
       const [, time = '', task = this.defaultTask, message = line] = linePattern.exec(line) ?? [];
       lineCount += 1;
-      return { key: lineCount, time, task, text: message.replace(controlSequences, '') };
+      return { key: lineCount, time, task, text: stripControls(message) };
     });
   }
 }

@@ -23,7 +23,7 @@ const msg = defineMessages({
   failedOn: ['On {node}: {why}.', 'En {node}: {why}.'],
   again: ['It has failed {n} times in the last few minutes and is restarted each time.', 'Falló {n} veces en los últimos minutos y se reinicia cada vez.'],
   over: ['It is running again.', 'Ya está de nuevo en ejecución.'],
-  seeLog: ['Check the logs below for the cause.', 'Busca la causa en los logs, más abajo.'],
+  seeLog: ['Check the logs for the cause.', 'Busca la causa en los logs.'],
   goBack: ['If the failures began with the last update, roll it back:', 'Si los fallos empezaron con la última actualización, reviértela:'],
   moreMemory: ['Raise the memory limit:', 'Aumenta el límite de memoria:'],
 

@@ -3,12 +3,11 @@ import { ActionBar } from '../actions/action_bar';
 import { EventList } from '../cluster/recent_events';
 import { PortLink, isLink } from '../cluster/ports';
 import { isViewer } from '../api/session';
-import { Command } from '../components/command';
 import { Icon } from '../components/icon';
 import { ServiceRoutes } from '../resources/routes';
+import { serviceHref } from '../state/addresses';
 import { useViewState } from '../state/view_state';
 import { type PortRow, type ServiceRow, isJob } from '../state/rows';
-import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { Stats, useStats } from './stats';
 import { LogPreview } from './log';
@@ -19,6 +18,7 @@ import { Tasks } from './tasks';
 import { VerdictLine } from './verdict_line';
 
 const msg = defineMessages({
+  page: ['Details, usage and events', 'Detalles, uso y eventos'],
   tasks: ['Tasks', 'Tareas'],
   of: ['{a} of {b}', '{a} de {b}'],
   completed: ['{a} of {b} completed', '{a} de {b} completadas'],
@@ -29,7 +29,6 @@ const msg = defineMessages({
   asks: ['Policies (set by labels)', 'Políticas (según sus etiquetas)'],
   history: ['History', 'Historial'],
   project: ['Compose project {name}', 'Proyecto Compose {name}'],
-  remote: ['This container is on {node}. To read its logs, run there:', 'Este contenedor está en {node}. Para leer sus logs, ejecuta allí:'],
   stack: ['Stack {name}', 'Stack {name}'],
 });
 
@@ -62,14 +61,11 @@ function Policies({ service }: { service: ServiceRow }) {
 export function ServicePanel({ service }: { service: ServiceRow }) {
   const view = useViewState();
   const { cluster } = view;
-  void cluster.cardsVersion.value;
   const stats = useStats('service', service.id);
   const { running = 0, wanted = 0, completed = 0, total = 0, ports = [] } = service;
   const count = isJob(service.mode) ? msg('completed', { a: completed, b: total }) : msg('of', { a: running, b: wanted });
-  const cards = [...cluster.allCards()].filter((card) => card.task.service === service.id)
-    .sort((a, b) => (a.task.slot ?? 0) - (b.task.slot ?? 0) || (a.task.created ?? 0) - (b.task.created ?? 0));
+  const cards = cluster.cardsOf(service.id);
   const history = cluster.events.value.filter((item) => item.service === service.id);
-  const isRemote = cluster.isRemote(service);
   const isLogOpen = view.dock.value?.kind === 'log' && view.dock.value.service === service.id;
   return (
     <>
@@ -78,9 +74,10 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
         <div class="meta">
           <code>{service.image}</code>
           {ports.map((port) => (isLink(port) ? <PortLink key={keyOf(port)} service={service} port={port} showHost /> : <span key={keyOf(port)}>{keyOf(port)}</span>))}
-          {service.stack && <span>{msg('stack', { name: service.stack })}</span>}
+          {service.stack && <span>{msg(service.mode === 'container' ? 'project' : 'stack', { name: service.stack })}</span>}
           {service.project && <span>{msg('project', { name: service.project })}</span>}
         </div>
+        {!isViewer && <a class="to-page" href={serviceHref(cluster, service.id)}>{msg('page')}</a>}
         <VerdictLine service={service} />
         <Progress service={service} />
         <Reasons service={service} />
@@ -89,8 +86,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
           <Tasks cards={cards} stats={stats} />
         </section>
         {service.mode !== 'container' && running + wanted > 0 && <Stats stats={stats} isPublished={ports.length > 0} />}
-        {isRemote && <section><p>{msg('remote', { node: cluster.nodeName(service.node) })}</p><Command line={`panal logs ${shellQuote(service.name)}`} /></section>}
-        {!isRemote && !isLogOpen && cluster.rights.has('logs') && (
+        {!isLogOpen && cluster.rights.has(service.mode === 'container' ? 'admin' : 'logs') && (
           <section>
             <h3>{msg('log')}</h3>
             <LogPreview service={service.id} />
@@ -105,7 +101,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
         {service.mode !== 'container' && !isViewer && <Settings service={service} />}
         {history.length > 0 && <section><h3>{msg('history')}</h3><EventList events={history} max={15} /></section>}
       </div>
-      {!isRemote && <ActionBar target={service.id} />}
+      <ActionBar target={service.id} />
     </>
   );
 }

@@ -1,12 +1,14 @@
-// A read-only view of a service's spec, which is fetched when the section is expanded.
+// A read-only view of a service's spec: a section of the sidebar, and a list for the service's page.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { getService } from '../actions/execute';
 import type { Resources, Service } from '../actions/spec';
+import { Facts } from '../components/page';
 import { useViewState } from '../state/view_state';
 import type { ServiceRow } from '../state/rows';
 import { formatNumber, defineMessages } from '../text/messages';
-import { formatMemory } from './stats';
+import { formatMemory } from '../text/sizes';
+import { Environment } from './environment';
 
 const msg = defineMessages({
   title: ['Settings', 'Configuración'],
@@ -51,20 +53,33 @@ function rowsOf({ Spec: spec }: Service): [name: string, values: string[]][] {
   return rows.map(([name, values]): [string, string[]] => [name, values.filter(Boolean)]).filter(([, values]) => values.length);
 }
 
+/** The previous spec stays while a changed one is loaded. */
+function useSpec({ id, index }: ServiceRow, isEnabled: boolean): Service | null {
+  const { engine } = useViewState().cluster;
+  const found = useSignal<Service | null>(null);
+  useEffect(() => {
+    if (isEnabled) void getService(engine, id).then((item) => { found.value = item; }).catch(() => undefined);
+  }, [isEnabled, index]);
+  return found.value;
+}
+
+export function SettingsFacts({ service }: { service: ServiceRow }) {
+  const found = useSpec(service, true);
+  const valueOf = (name: string, values: string[]) => (name === msg('env') ? <Environment variables={values} /> : values.map((value) => <div key={value}><code>{value}</code></div>));
+  return found ? <section><h2>{msg('title')}</h2><Facts of={rowsOf(found).map(([name, values]) => [name, valueOf(name, values)])} /></section> : null;
+}
+
 export function Settings({ service }: { service: ServiceRow }) {
   const { cluster, action } = useViewState();
   const isOpen = useSignal(false);
-  const found = useSignal<Service | null>(null);
-  useEffect(() => {
-    if (isOpen.value) void getService(cluster.engine, service.id).then((item) => { found.value = item; }).catch(() => undefined);
-  }, [isOpen.value, service.index]);
-  const rows = found.value ? rowsOf(found.value) : [];
+  const found = useSpec(service, isOpen.value);
+  const rows = found ? rowsOf(found) : [];
   return (
     <details class="settings" onToggle={(event) => { isOpen.value = event.currentTarget.open; }}>
       <summary><h3>{msg('title')}</h3></summary>
-      {found.value && !rows.length && <p class="muted">{msg('plain')}</p>}
+      {found && !rows.length && <p class="muted">{msg('plain')}</p>}
       <dl>{rows.map(([name, values]) => <div key={name}><dt>{name}</dt>{values.map((value) => <dd key={value}><code>{value}</code></dd>)}</div>)}</dl>
-      {found.value && <button type="button" class="quiet inset" onClick={() => { action.value = { kind: 'edit', target: service.id }; }}>{msg('change')}</button>}
+      {found && cluster.rights.has('deploy') && <button type="button" class="quiet inset" onClick={() => { action.value = { kind: 'edit', target: service.id }; }}>{msg('change')}</button>}
     </details>
   );
 }

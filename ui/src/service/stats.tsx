@@ -1,9 +1,9 @@
 // Live CPU, memory and traffic statistics, which are streamed only while they are displayed.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { scaleBytes } from '../cluster/format';
 import { useViewState } from '../state/view_state';
 import { formatNumber, defineMessages } from '../text/messages';
+import { formatCpu, formatMemory } from '../text/sizes';
 
 const msg = defineMessages({
   cpu: ['CPU', 'CPU'],
@@ -26,13 +26,6 @@ export interface TaskStats {
 
 interface Line {
   tasks?: Record<string, TaskStats>;
-}
-
-export const formatCpu = (cpu = 0): string => `${formatNumber(cpu * 100, cpu < 0.1 ? 1 : 0)} %`;
-
-export function formatMemory(memory = 0): string {
-  const [value, unit] = scaleBytes(memory);
-  return `${formatNumber(value, value < 10 ? 1 : 0)} ${unit}`;
 }
 
 /** Returns the statistics of a service's or node's tasks, keyed by task ID. It is empty until the first sample. */

@@ -4,9 +4,11 @@ import { describeCard, noteOf } from '../cluster/format';
 import { Age } from '../components/age';
 import { Icon } from '../components/icon';
 import type { Card } from '../state/cards';
+import { isContainer } from '../state/rows';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
-import { type TaskStats, formatCpu, formatMemory } from './stats';
+import { formatCpu, formatMemory } from '../text/sizes';
+import type { TaskStats } from './stats';
 import { logSourceName } from './log';
 
 const msg = defineMessages({
@@ -38,7 +40,7 @@ function Row({ card, stats, isNodeView }: RowProps) {
   const name = cluster.taskName(task);
   const note = noteOf(cluster, card);
   const label = describeCard(cluster, card);
-  const canExec = cluster.rights.has('deploy') && !cluster.isRemote(cluster.service(task.service)) && (shape === 'run' || (shape === 'start' && task.state === 'running'));
+  const canExec = cluster.rights.has(isContainer(task) ? 'admin' : 'deploy') && (shape === 'run' || (shape === 'start' && task.state === 'running'));
   return (
     <li class={`h${cluster.hue(task.service)}`}>
       <button type="button" class={`task ${isNodeView ? 'of-node' : ''}`} aria-expanded={isOpen} title={label} data-key={`task-${task.id}`} onClick={() => setOpen(!isOpen)}>

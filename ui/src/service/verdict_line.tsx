@@ -14,7 +14,7 @@ const msg = defineMessages({
   outdated: ['The status is unknown', 'Se desconoce el estado'],
 });
 
-/** Requests the verdict separately if the status lacks it, as it does for users with stacks. */
+/** Requests the verdict separately if the status lacks it, as it does for a new service and in a very large swarm. */
 function useVerdict({ id, mode }: ServiceRow): [Freshness, Verdict | undefined] {
   const { cluster } = useViewState();
   const { status } = cluster;
@@ -25,7 +25,7 @@ function useVerdict({ id, mode }: ServiceRow): [Freshness, Verdict | undefined] 
   const isMissing = !listed && mode !== 'container' && !isViewer && status.freshness.value !== 'checking';
   useEffect(() => {
     if (!isMissing) return undefined;
-    return poll<Verdict>(cluster.engine, `/panal/services/${encodeURIComponent(id)}/verdict`, (freshness, verdict) => { own.value = [freshness, verdict]; });
+    return poll((timeout) => cluster.engine.get<Verdict>(`/panal/services/${encodeURIComponent(id)}/verdict`, timeout), (freshness, verdict) => { own.value = [freshness, verdict]; });
   }, [id, isMissing]);
   return isMissing ? own.value : [status.freshness.value, listed];
 }

@@ -1,10 +1,7 @@
 // Derives the cards of one slot from its tasks and the time. A slot has cards for its current tasks, for a recent
 // failure, and for a task that was recently rescheduled.
-import { type NodeRow, type TaskRow, isContainer } from './rows';
-import type { Verdict } from './verdict';
-
-/** A card's shape shows its state, and its color shows its service. */
-export type Shape = 'run' | 'start' | 'prep' | 'wait' | 'fail' | 'gone' | 'lost' | 'done';
+import { type NodeRow, type Shape, type TaskRow, isContainer } from './rows';
+import { type Verdict, isUnknown, needsAttention, shapeOfState } from './verdict';
 
 export interface Card {
   task: TaskRow;
@@ -111,4 +108,10 @@ export function nextVisibleAt(tasks: readonly TaskRow[], now: number): number | 
   if (!task || task.node || hasEnded(task) || !isDesired(task)) return undefined;
   const time = visibleAt(task);
   return now < time && time < Infinity ? time : undefined;
+}
+
+/** A container in a crash loop is running or starting most of the time, so only the verdict shows that it fails. */
+export function withVerdict(card: Card, verdict: Verdict | undefined): Card {
+  if (!verdict || card.shape === 'done' || !(needsAttention(verdict.State) || isUnknown(verdict.State))) return card;
+  return { task: card.task, shape: shapeOfState(verdict.State), verdict };
 }

@@ -3,13 +3,14 @@
 import { type ReadonlySignal, type Signal, batch, computed, effect, signal, untracked } from '@preact/signals';
 import type { ApiClient } from '../api/client';
 import { Rights } from '../api/rights';
+import { isViewer } from '../api/session';
 import { Feed } from '../api/feed';
-import { type Card, cardsOf, nextVisibleAt } from './cards';
+import { type Card, cardsOf, nextVisibleAt, withVerdict } from './cards';
 import { now, setClock, tick } from './clock';
 import { type ClusterEvent, isTransient, cardEvents, nodeEvents, serviceEvents, taskEvents, mergeEvents } from './events';
 import type { BackupState, Change, NetworkRow, NodeRow, PathState, Problem, SecretRow, ServiceRow, TaskRow, VolumeRow } from './rows';
-import { Status, poll } from './status';
-import { type StatusReport, type Verdict, rowsOfContainer, withVerdict } from './verdict';
+import { Status, poll, readVerdicts } from './status';
+import { type StatusReport, type Verdict, rowsOfContainer } from './verdict';
 
 export interface ClusterInfo {
   name: string;
@@ -24,6 +25,8 @@ interface Column {
   cards: Map<string, Card>;
   shown: Signal<readonly Card[]>;
 }
+
+const rightsRetryMs = 2000;
 
 /** The number of service colors. */
 export const hueCount = 12;
@@ -77,19 +80,23 @@ export class Cluster {
   constructor(readonly engine: ApiClient) {
     this.feed = new Feed<Change>(engine, '/panal/changes', (change) => this.apply(change));
     // A change of the user's rights also ends the feed.
-    this.feed.live.subscribe((isLive) => { if (isLive) void this.rights.load(engine); });
+    this.feed.live.subscribe((isLive) => { if (isLive) void this.loadRights(); });
+  }
+
+  private async loadRights(): Promise<void> {
+    while (!await this.rights.load(this.engine) && this.feed.live.peek()) await new Promise((resolve) => setTimeout(resolve, rightsRetryMs));
   }
 
   /** Keeps `status` up to date until the returned function is called. A new connection may reach an upgraded daemon. */
   watchStatus(): () => void {
-    const mode = computed(() => (!this.feed.live.value || !this.rights.isLoaded ? 'wait' : this.rights.has('overview') ? 'poll' : 'none'));
+    const mode = computed(() => (!this.feed.live.value || !this.rights.isLoaded ? 'wait' : isViewer || this.rights.has('overview') ? 'status' : 'verdicts'));
     const update = (...change: Parameters<Status['set']>) => untracked(() => batch(() => {
       this.status.set(...change);
       this.applyContainers();
     }));
     return effect(() => {
-      if (mode.value === 'none') update('unsupported');
-      return mode.value === 'poll' ? poll<StatusReport>(this.engine, '/panal/status', update) : undefined;
+      if (mode.value === 'verdicts') return poll((timeout) => readVerdicts(this.engine, this.services.peek(), timeout), update);
+      return mode.value === 'status' ? poll((timeout) => this.engine.get<StatusReport>('/panal/status', timeout), update) : undefined;
     });
   }
 
@@ -108,9 +115,24 @@ export class Cluster {
     return id ? this.serviceRows.get(id) ?? this.containerRows.get(id) : undefined;
   }
 
-  /** Whether this is a container on another node, which the connected daemon can neither read nor change. */
+  /** Finds a node by the ID or name in an address, or by 'self'. It subscribes to changes. */
+  findNode(reference: string): NodeRow | undefined {
+    const id = reference === 'self' ? this.info.value?.me : reference;
+    return this.nodes.value.find((node) => node.id === id) ?? this.nodes.value.find((node) => node.name === reference);
+  }
+
+  isLocal(node: string | undefined): boolean {
+    return !node || node === this.info.peek()?.me;
+  }
+
+  /** Returns the path that runs a request of Docker's API on `node`. */
+  pathOn(node: string | undefined, path: string): string {
+    return this.isLocal(node) ? path : `/panal/nodes/${encodeURIComponent(node ?? '')}/engine${path}`;
+  }
+
+  /** Whether this is a container on another node. */
   isRemote(service: ServiceRow | undefined): boolean {
-    return service?.node !== undefined && service.node !== this.info.value?.me;
+    return !this.isLocal(service?.node);
   }
 
   /** Falls back to the short ID for a node that has been removed. */
@@ -118,9 +140,10 @@ export class Cluster {
     return this.node(id)?.name ?? (id ?? '').slice(0, 12);
   }
 
-  /** Returns a name such as "web.3", or only the service's name for a global service. */
+  /** Returns a name such as "web.3", only the service's name for a global service, or a Compose container's own name. */
   taskName(task: TaskRow): string {
-    const name = this.service(task.service)?.name ?? task.service.slice(0, 12);
+    const { name = task.service.slice(0, 12), mode, stack } = this.service(task.service) ?? {};
+    if (mode === 'container' && stack) return this.status.verdicts.value.get(task.id)?.Name ?? `${stack}-${name}-${task.slot ?? 1}`;
     return task.slot ? `${name}.${task.slot}` : name;
   }
 
@@ -139,6 +162,12 @@ export class Cluster {
 
   *allCards(): Iterable<Card> {
     for (const slot of this.slots.values()) yield* slot.cards;
+  }
+
+  /** Returns the cards of a service by slot. It subscribes to changes. */
+  cardsOf(service: string): Card[] {
+    void this.cardsVersion.value;
+    return [...this.allCards()].filter((card) => card.task.service === service).sort((a, b) => this.compare(a, b));
   }
 
   /** Returns all tasks of a service, including finished ones, by slot and then newest first. */

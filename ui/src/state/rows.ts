@@ -1,6 +1,9 @@
 // The rows that GET /panal/changes sends (see docs/reference/api.md). Empty, false and zero values are omitted. Times
 // are seconds since the epoch.
 
+/** A card's shape shows its state, and its color shows its service. */
+export type Shape = 'run' | 'start' | 'prep' | 'wait' | 'fail' | 'gone' | 'lost' | 'done';
+
 export interface NodeRow {
   id: string;
   name: string;
@@ -20,6 +23,9 @@ export interface NodeRow {
   since?: number;
   message?: string;
 }
+
+/** The address of a swarm that no other host can reach. It equals kPrivateSwarmAddress in src/model/private_swarm.h. */
+export const privateSwarmAddress = '127.0.23.77';
 
 export interface PortRow {
   published?: number;

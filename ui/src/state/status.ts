@@ -2,6 +2,7 @@
 import { batch, computed, effect, signal } from '@preact/signals';
 import { type ApiClient, ApiError } from '../api/client';
 import { visible } from './clock';
+import type { ServiceRow } from './rows';
 import type { HostUsage, StatusReport, Verdict } from './verdict';
 
 const pollMs = 3000;
@@ -12,14 +13,14 @@ const timeoutMs = 30_000;
 /** 'checking' lasts until the first response, also after the document was hidden. 'unsupported' is a missing route or right. */
 export type Freshness = 'checking' | 'current' | 'outdated' | 'unsupported';
 
-/** Requests `path` every few seconds while the document is visible. Returns a function that stops it. */
-export function poll<T>(engine: ApiClient, path: string, onChange: (freshness: Freshness, body?: T) => void): () => void {
+/** Calls `read` every few seconds while the document is visible. Returns a function that stops it. */
+export function poll<T>(read: (timeout: AbortSignal) => Promise<T>, onChange: (freshness: Freshness, body?: T) => void): () => void {
   const run = async (stopped: AbortSignal) => {
     const report = (freshness: Freshness, body?: T) => { if (!stopped.aborted) onChange(freshness, body); };
     while (!stopped.aborted) {
       const slowTimer = setTimeout(() => report('outdated'), slowMs);
       try {
-        report('current', await engine.get<T>(path, AbortSignal.timeout(timeoutMs)));
+        report('current', await read(AbortSignal.timeout(timeoutMs)));
       } catch (error) {
         if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return report('unsupported');
         report('outdated');
@@ -39,6 +40,13 @@ export function poll<T>(engine: ApiClient, path: string, onChange: (freshness: F
       onChange('checking');
     };
   });
+}
+
+/** A user with stacks may not read the status, and gets one made of the verdicts on that user's services. */
+export async function readVerdicts(engine: ApiClient, services: readonly ServiceRow[], timeout: AbortSignal): Promise<StatusReport> {
+  const unlessRemoved = (error: unknown) => (error instanceof ApiError && error.status === 404 ? [] : Promise.reject(error));
+  const verdicts = await Promise.all(services.map(({ id }) => engine.get<Verdict>(`/panal/services/${id}/verdict`, timeout).catch(unlessRemoved)));
+  return { Nodes: [], Workloads: verdicts.flat(), OmittedWorkloads: 0, Sites: [], OmittedSites: 0, Protection: [], Problems: [] };
 }
 
 export class Status {

@@ -1,7 +1,6 @@
 // The daemon's verdicts and its status report (see docs/reference/api.md), and how containers appear among the rows of
 // the change feed.
-import type { Card, Shape } from './cards';
-import type { ServiceRow, TaskRow } from './rows';
+import type { ServiceRow, Shape, TaskRow } from './rows';
 
 export type WorkloadState = 'unknown' | 'working' | 'starting' | 'waiting' | 'failing' | 'stopped';
 
@@ -42,8 +41,8 @@ export interface StatusReport {
   OmittedSites: number;
   Protection: { Name: string; State: WorkloadState; Message: string }[];
   Problems: unknown[];
-  /** What could not be checked. */
-  Notes: string[];
+  /** What could not be checked, and where the volumes and routes are. A viewer gets none. */
+  Notes?: string[];
 }
 
 const shapes: Record<string, Shape> = { working: 'run', starting: 'start', waiting: 'wait', failing: 'fail', stopped: 'done' };
@@ -61,10 +60,4 @@ export function rowsOfContainer({ ID: id, Name: name, Image: image = '', Group: 
     { id, name, mode: 'container', image, project, node, wanted: count, running: count },
     { id, container: id, service: id, node, image, state, wanted: count ? 'running' : 'shutdown' },
   ];
-}
-
-/** A container in a crash loop is running or starting most of the time, so only the verdict shows that it fails. */
-export function withVerdict(card: Card, verdict: Verdict | undefined): Card {
-  if (!verdict || card.shape === 'done' || !(needsAttention(verdict.State) || isUnknown(verdict.State))) return card;
-  return { task: card.task, shape: shapeOfState(verdict.State), verdict };
 }

@@ -40,6 +40,13 @@ export class ViewState {
     this.selected.value = selection;
   }
 
+  /** Forgets what belongs to the page that the user has left. */
+  reset(): void {
+    this.filter.value = '';
+    this.action.value = null;
+    this.dock.value = null;
+  }
+
   /** Closes the dialog, or else the selected item, and returns the focus to the element that opened it. */
   back(): void {
     const { action, selected } = this;

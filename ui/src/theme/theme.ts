@@ -23,3 +23,13 @@ effect(() => {
 export function nextTheme(): void {
   theme.value = choices[(choices.indexOf(theme.value) + 1) % choices.length] ?? 'auto';
 }
+
+/** Returns the present value of a color token, for code that paints without CSS. */
+export function resolveColor(token: string): string {
+  const probe = document.createElement('i');
+  probe.style.color = `var(${token})`;
+  document.body.append(probe);
+  const { color } = getComputedStyle(probe);
+  probe.remove();
+  return color;
+}

@@ -1,0 +1,133 @@
+// The confirmations for actions on a whole project.
+import { useState } from 'preact/hooks';
+import { navigate } from '../app/router';
+import { ConfirmForm } from '../components/confirm_form';
+import { LoadState } from '../components/page';
+import { refreshAfter, useLoad } from '../state/use_resource';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
+import { shellQuote } from '../text/shell_quote';
+import { deploy, setOperation } from './operations';
+import { type EditResult, type ProjectSummary, callOrThrow } from './project_api';
+import { Preview, saveDraft } from './source_editor';
+
+const msg = defineMessages({
+  restart: ['Restart', 'Reiniciar'],
+  stop: ['Stop', 'Detener'],
+  start: ['Start', 'Iniciar'],
+  remove: ['Remove', 'Borrar'],
+  adopt: ['Adopt', 'Adoptar'],
+  images: ['Check images', 'Comprobar imágenes'],
+  of: ['{action} {name}', '{action} {name}'],
+  restartEffect: ['These will restart: {names}.', 'Se reiniciarán: {names}.'],
+  stopEffect: ['These will stop, and keep their data: {names}.', 'Se detendrán, y conservarán sus datos: {names}.'],
+  startEffect: ['These will start: {names}.', 'Se iniciarán: {names}.'],
+  removeEffect: ["These will be removed, with the project's networks, secrets and configs: {names}.", 'Se borrarán, con las redes, los secretos y las configuraciones del proyecto: {names}.'],
+  keepsData: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
+  outage: ['{name} will be unavailable.', '{name} dejará de estar disponible.'],
+  followsGit: ['Its next commit starts it again, unless you pause it or stop following it.', 'Su siguiente commit lo inicia de nuevo, salvo que lo pauses o dejes de seguirlo.'],
+  working: ['In progress…', 'En curso…'],
+  close: ['Close', 'Cerrar'],
+  adoptEffect: ['You can then edit and roll back the project here. Containers that match its files keep running.', 'Después podrás editar y revertir el proyecto aquí. Los contenedores que coinciden con sus archivos siguen en ejecución.'],
+  current: ['up to date', 'al día'],
+  outdated: ['a newer image exists', 'existe una imagen más nueva'],
+  local: ['not from a registry', 'no viene de un registro'],
+  pinned: ['pinned to a digest', 'fijada a un digest'],
+  unknown: ['unknown', 'desconocido'],
+  sameTag: ['This asks the registries whether each tag now names another image. It does not look for newer tags.', 'Esto pregunta a los registros si cada etiqueta apunta ahora a otra imagen. No busca etiquetas más nuevas.'],
+  update: ['Pull and deploy', 'Descargar y desplegar'],
+});
+
+export type ProjectAction = 'restart' | 'stop' | 'start' | 'remove' | 'adopt' | 'images';
+export const actionLabel = (action: ProjectAction): string => msg(action);
+
+interface Props {
+  project: ProjectSummary;
+  close: () => void;
+}
+
+function commandOf({ Name, Workloads = [] }: ProjectSummary, action: 'restart' | 'stop' | 'start' | 'remove', replicasOf: (id: string) => number): string {
+  if (action === 'remove') return `panal stack rm ${shellQuote(Name)}`;
+  const services = Workloads.filter(({ Type }) => Type === 'service').map(({ ID, Name: name }) => (
+    action === 'restart' ? `panal service update --force ${shellQuote(name)}` : `panal service scale ${shellQuote(name)}=${action === 'stop' ? 0 : replicasOf(ID) || 'N'}`
+  ));
+  return [...(Workloads.some(({ Type }) => Type === 'container') ? [`panal compose -p ${shellQuote(Name)} ${action}`] : []), ...services].join(' && ');
+}
+
+function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'stop' | 'start' | 'remove' }) {
+  const { cluster } = useViewState();
+  const [isWorking, setWorking] = useState(false);
+  const [warned, setWarned] = useState<string[]>([]);
+  const { Name: name, Workloads = [], Git } = project;
+  const title = msg('of', { action: msg(action), name });
+  const isEnding = action === 'stop' || action === 'remove';
+  const execute = async () => {
+    setWorking(true);
+    const { Warnings = [] } = await callOrThrow<{ Warnings?: string[] }>(cluster.engine, project, action).finally(() => setWorking(false));
+    if (Warnings.length) return setWarned(Warnings);
+    if (action === 'remove') {
+      setOperation(name, null);
+      saveDraft(name, null);
+      navigate('#/');
+    }
+    return close();
+  };
+  if (warned.length) {
+    return <section class="steps" role="alert"><div class="title"><h3>{title}</h3><button type="button" class="quiet" onClick={close}>{msg('close')}</button></div>{warned.map((text) => <p key={text}>{text}</p>)}</section>;
+  }
+  const effects = [msg(`${action}Effect`, { names: Workloads.map(({ Name }) => Name).join(', ') }), action === 'remove' && msg('keepsData'), isWorking && msg('working')];
+  const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit')];
+  return (
+    <ConfirmForm
+      title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking}
+      command={commandOf(project, action, (id) => cluster.service(id)?.wanted ?? 0)} execute={() => refreshAfter(execute())} close={close} staysOpen
+    />
+  );
+}
+
+function Adoption({ project, close }: Props) {
+  const { engine } = useViewState().cluster;
+  const preview = useLoad('preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { ignoresEvents: true });
+  const title = msg('of', { action: msg('adopt'), name: project.Name });
+  return (
+    <ConfirmForm
+      title={title} effects={[msg('adoptEffect')]} command={`panal deploy -p ${shellQuote(project.Name)}`} submitLabel={title} isReady={Boolean(preview.value)}
+      execute={() => Promise.resolve(void deploy(engine, project, {}))} close={close}
+    >
+      <LoadState of={preview} />
+      {preview.value && <Preview name={project.Name} preview={preview.value} />}
+    </ConfirmForm>
+  );
+}
+
+interface ImageState {
+  Service: string;
+  Image: string;
+  State: 'current' | 'outdated' | 'local' | 'pinned' | 'unknown';
+  Message?: string;
+}
+
+function ImageCheck({ project, close }: Props) {
+  const { engine } = useViewState().cluster;
+  const check = useLoad('images', (signal) => callOrThrow<{ Images?: ImageState[] }>(engine, project, 'images', {}, { signal }), { ignoresEvents: true });
+  const images = check.value?.Images ?? [];
+  const canUpdate = project.Kind !== 'compose' && images.some(({ State }) => State === 'outdated');
+  return (
+    <ConfirmForm
+      title={msg('images')} effects={[msg('sameTag')]} command={`panal deploy -p ${shellQuote(project.Name)} --pull`} {...(canUpdate && { submitLabel: msg('update') })}
+      execute={() => Promise.resolve(void deploy(engine, project, { Pull: true }))} close={close}
+    >
+      <LoadState of={check} />
+      <ul>
+        {images.map(({ Service, Image, State, Message }) => (
+          <li key={Service}><b>{Service}</b> <code>{Image}</code> <span class={State === 'outdated' ? 'marked' : 'muted'}>{msg(State)}{Message && `: ${Message}`}</span></li>
+        ))}
+      </ul>
+    </ConfirmForm>
+  );
+}
+
+export function ActionForm({ action, ...props }: Props & { action: ProjectAction }) {
+  if (action === 'adopt') return <Adoption {...props} />;
+  return action === 'images' ? <ImageCheck {...props} /> : <Lifecycle action={action} {...props} />;
+}

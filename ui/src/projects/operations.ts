@@ -1,0 +1,91 @@
+// The deployments and rollbacks that this tab has started. They go on while the user looks at other pages.
+import { signal } from '@preact/signals';
+import { type ApiClient, ApiError, messageOf } from '../api/client';
+import { refreshAfter } from '../state/use_resource';
+import { type Deployment, type Edit, type EditResult, type Target, call, stackPath } from './project_api';
+
+export interface Operation {
+  kind: 'deployment' | 'rollback';
+  state: 'working' | 'asking' | 'interrupted' | 'done' | 'unchanged' | 'undone' | 'failed';
+  /** Of pulls and builds. */
+  output: string;
+  warnings: string[];
+  error?: string | undefined;
+  deployment?: Deployment;
+  /** While it is asking. */
+  questions?: string[];
+  answer?: (agrees: boolean) => void;
+}
+
+const maxOutputChars = 20_000;
+const followDelayMs = 500;
+/** A deployment outlasts a restart of the daemon and a change of leader. */
+const maxFollowFailures = 60;
+
+/** By the project's name. */
+export const operations = signal<ReadonlyMap<string, Operation>>(new Map());
+
+export function setOperation(name: string, operation: Operation | null): void {
+  const all = new Map(operations.value);
+  if (operation) all.set(name, operation);
+  else all.delete(name);
+  operations.value = all;
+}
+
+export const isBusy = (name: string): boolean => ['working', 'asking'].includes(operations.value.get(name)?.state ?? '');
+
+export const stateOfDeployment = ({ Result = 'open' }: Deployment): Operation['state'] =>
+  ({ open: 'working', succeeded: 'done', restored: 'undone', failed: 'failed', superseded: 'failed' } as const)[Result];
+
+type Update = (change: Partial<Operation>) => void;
+
+async function follow(engine: ApiClient, name: string, id: string, update: Update): Promise<void> {
+  for (let failures = 0; ;) {
+    try {
+      const deployment = await engine.get<Deployment>(stackPath(name, `deployments/${id}`));
+      update({ deployment, state: stateOfDeployment(deployment) });
+      if (stateOfDeployment(deployment) !== 'working') break;
+      failures = 0;
+    } catch (error) {
+      failures += 1;
+      if (failures > maxFollowFailures) throw new Error(messageOf(error), { cause: error });
+    }
+    await new Promise((resolve) => setTimeout(resolve, followDelayMs));
+  }
+  // Without this receipt, a failure also raises an alert, which does no harm.
+  if (!document.hidden) await engine.post(stackPath(name, `dismiss?id=${id}&received=1`)).catch(() => undefined);
+}
+
+/** Resolves with whether it has succeeded. */
+async function run(name: string, kind: Operation['kind'], work: (update: Update, current: () => Operation) => Promise<void>): Promise<boolean> {
+  let operation: Operation = { kind, state: 'working', output: '', warnings: [] };
+  const update: Update = (change) => setOperation(name, operation = { ...operation, ...change });
+  update({});
+  await refreshAfter(work(update, () => operation).catch((error: unknown) => update(error instanceof ApiError ? { state: 'failed', error: error.message } : { state: 'interrupted' })));
+  return operation.state === 'done' || operation.state === 'unchanged';
+}
+
+export function deploy(engine: ApiClient, target: Target, edit: Edit): Promise<boolean> {
+  return run(target.Name, 'deployment', async (update, current) => {
+    const onOutput = (text: string) => update({ output: (current().output + text).slice(-maxOutputChars) });
+    const Accepted: string[] = [];
+    for (;;) {
+      const { Error: error, Questions: questions = [], Deployment: id, Warnings: warnings = [] } = await call<EditResult>(engine, target, 'deploy', { ...edit, Accepted }, { onOutput });
+      update({ warnings });
+      if (error) return update({ state: 'failed', error });
+      if (id) return follow(engine, target.Name, id, update);
+      if (!questions.length) return update({ state: 'unchanged' });
+      if (!await new Promise<boolean>((answer) => update({ state: 'asking', questions, answer }))) return setOperation(target.Name, null);
+      Accepted.push(...questions);
+      update({ state: 'working' });
+    }
+  });
+}
+
+export function rollBack(engine: ApiClient, name: string, revision: number): Promise<boolean> {
+  return run(name, 'rollback', async (update) => {
+    const { ID, Warnings } = await engine.post<{ ID?: string; Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&follow=1&wait=1`));
+    update({ warnings: Warnings ?? [], state: ID ? 'working' : 'unchanged' });
+    if (ID) await follow(engine, name, ID, update);
+  });
+}

@@ -1,0 +1,72 @@
+// Shows what a deployment will create, update, remove and leave unchanged, or what a revision has done.
+import { defineMessages } from '../text/messages';
+import type { PlanEntry } from './project_api';
+
+const msg = defineMessages({
+  create: ['Will be created', 'Se creará'],
+  update: ['Will be updated', 'Se actualizará'],
+  keep: ['Unchanged', 'Sin cambios'],
+  remove: ['Will be removed', 'Se borrará'],
+  stuck: ['Cannot be updated', 'No se puede actualizar'],
+  created: ['Created', 'Creado'],
+  changed: ['Changed', 'Modificado'],
+  removed: ['Removed', 'Borrado'],
+  service: ['service', 'servicio'],
+  container: ['container', 'contenedor'],
+  network: ['network', 'red'],
+  secret: ['secret', 'secreto'],
+  config: ['config', 'configuración'],
+  volume: ['volume', 'volumen'],
+  recreate: ['It will be replaced.', 'Se reemplazará.'],
+  start: ['It will start.', 'Se iniciará.'],
+  restart: ['It will restart.', 'Se reiniciará.'],
+  keepsData: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
+  newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
+  restarts: ['{n} task will restart.|{n} tasks will restart.', 'Se reiniciará {n} tarea.|Se reiniciarán {n} tareas.'],
+  runsJob: ['The job will run.', 'El trabajo se ejecutará.'],
+});
+
+const groups = ['stuck', 'create', 'update', 'remove', 'keep'] as const;
+const pastHeadings = { stuck: 'stuck', create: 'created', update: 'changed', remove: 'removed', keep: 'keep' } as const;
+
+/** Containers have several kinds of update. */
+const groupOf = ({ act }: PlanEntry) => groups.find((group) => group === act) ?? 'update';
+const shortName = (name: string, project: string): string => (name.startsWith(`${project}_`) ? name.slice(project.length + 1) : name);
+
+export function Item({ entry, project }: { entry: PlanEntry; project: string }) {
+  const { act } = entry;
+  return (
+    <li>
+      <b>{shortName(entry.name, project)}</b> <span class="muted">{msg(entry.kind)}</span> {entry.image && <code>{entry.image}</code>}
+      {entry.changes?.map(({ field, before, after, detail }) => (
+        <div key={field}><code>{field}</code> {(before || after) ? <span>{before || '0'} → {after || '0'}</span> : detail}</div>
+      ))}
+      {(act === 'recreate' || act === 'start' || act === 'restart') && <div class="muted">{msg(act)}</div>}
+      {Boolean(entry.restarts?.length) && <div class="muted">{msg('restarts', { n: entry.restarts?.length ?? 0 })}</div>}
+      {entry.runs_job && <div class="muted">{msg('runsJob')}</div>}
+      {entry.error && act !== 'stuck' && <div class="bad">{entry.error}</div>}
+    </li>
+  );
+}
+
+export function Plan({ plan, project, isPast = false }: { plan: readonly PlanEntry[]; project: string; isPast?: boolean }) {
+  return (
+    <>
+      {groups.map((group) => {
+        const all = plan.filter((entry) => groupOf(entry) === group);
+        if (!all.length) return null;
+        const isLoss = !isPast && group === 'remove';
+        return (
+          <section key={group} class="plan">
+            <h3 class={group === 'stuck' || isLoss ? 'bad' : ''}>{msg(isPast ? pastHeadings[group] : group)}</h3>
+            {group === 'keep'
+              ? <p class="muted">{all.map(({ name }) => shortName(name, project)).join(', ')}</p>
+              : <ul>{all.map((entry) => <Item key={`${entry.kind} ${entry.name} ${entry.act}`} entry={entry} project={project} />)}</ul>}
+            {group === 'stuck' && <p>{msg('newName')}</p>}
+            {isLoss && <p class="muted">{msg('keepsData')}</p>}
+          </section>
+        );
+      })}
+    </>
+  );
+}

@@ -1,0 +1,104 @@
+// The revisions of a project. Each shows what it has changed, and offers to return to it.
+import { useState } from 'preact/hooks';
+import { Ago } from '../components/age';
+import { ConfirmForm } from '../components/confirm_form';
+import { LoadState } from '../components/page';
+import { useLoad, useResource } from '../state/use_resource';
+import { useViewState } from '../state/view_state';
+import { secondsOf } from '../text/dates';
+import { defineMessages } from '../text/messages';
+import { shellQuote } from '../text/shell_quote';
+import { isBusy, rollBack } from './operations';
+import { Plan } from './plan';
+import { type PlanEntry, callOrThrow, stackPath } from './project_api';
+
+const msg = defineMessages({
+  revision: ['Revision {n}', 'Revisión {n}'],
+  current: ['current', 'actual'],
+  failed: ['failed', 'fallida'],
+  restored: ['returned to {n}', 'vuelta a la {n}'],
+  none: ['There are no revisions yet. Each deployment adds one.', 'Todavía no hay revisiones. Cada despliegue agrega una.'],
+  since: ['Compared with revision {n}. The revisions in between are no longer kept.', 'Comparada con la revisión {n}. Las revisiones intermedias ya no se conservan.'],
+  oldest: ['No earlier revision is kept to compare this one with.', 'No se conserva ninguna revisión anterior con la que comparar esta.'],
+  same: ['The services already equal this revision.', 'Los servicios ya coinciden con esta revisión.'],
+  back: ['Roll back to revision {n}', 'Volver a la revisión {n}'],
+  volumes: ['Volumes keep their current data. A rollback does not undo a database migration.', 'Los volúmenes conservan sus datos actuales. Volver atrás no deshace una migración de la base de datos.'],
+  go: ['Roll back', 'Volver atrás'],
+});
+
+interface Revision {
+  Number: number;
+  Time: string;
+  User: string;
+  Restored: number;
+  Failed: boolean;
+  Services: number;
+}
+
+function useDiff(Name: string, From: number, To: number) {
+  const { engine } = useViewState().cluster;
+  return useLoad(`${From} ${To}`, async (signal) => (await callOrThrow<{ Plan?: PlanEntry[] }>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? [], { ignoresEvents: true });
+}
+
+function Rollback({ name, revision, latest, close }: { name: string; revision: number; latest: number; close: () => void }) {
+  const { engine } = useViewState().cluster;
+  const diff = useDiff(name, latest, revision);
+  const check = useLoad('check', () => engine.post<{ Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&dry-run=1`)), { ignoresEvents: true });
+  return (
+    <ConfirmForm
+      title={msg('back', { n: revision })} effects={[msg(diff.value?.length === 0 ? 'same' : 'volumes')]} warnings={check.error ? [check.error] : check.value?.Warnings ?? []}
+      isReady={Boolean(diff.value && check.value)} command={`panal stack rollback ${shellQuote(name)} ${revision}`} submitLabel={msg('go')}
+      execute={() => Promise.resolve(void rollBack(engine, name, revision))} close={close}
+    >
+      <LoadState of={diff} />
+      <Plan plan={diff.value ?? []} project={name} />
+    </ConfirmForm>
+  );
+}
+
+function Diff({ name, revision, previous }: { name: string; revision: number; previous: number }) {
+  const diff = useDiff(name, previous, revision);
+  return (
+    <>
+      {previous !== revision - 1 && <p class="muted">{msg('since', { n: previous })}</p>}
+      <LoadState of={diff} />
+      <Plan plan={diff.value ?? []} project={name} isPast />
+    </>
+  );
+}
+
+/** `previous` is the next older revision in the history, whose numbers may have gaps, or 0 if there is none. */
+function Details({ name, revision, previous, latest, canRestore }: { name: string; revision: number; previous: number; latest: number; canRestore: boolean }) {
+  const [isConfirming, setConfirming] = useState(false);
+  if (isConfirming) return <Rollback name={name} revision={revision} latest={latest} close={() => setConfirming(false)} />;
+  return (
+    <div class="revision-details">
+      {previous > 0 || revision === 1 ? <Diff name={name} revision={revision} previous={previous} /> : <p class="muted">{msg('oldest')}</p>}
+      {canRestore && <button type="button" class="button" onClick={() => setConfirming(true)}>{msg('back', { n: revision })}</button>}
+    </div>
+  );
+}
+
+export function Revisions({ name, mayChange }: { name: string; mayChange: boolean }) {
+  const [open, setOpen] = useState(0);
+  const history = useResource<{ Revisions: Revision[] }>(stackPath(name, 'revisions'), { pollMs: 5000 });
+  const rows = [...history.value?.Revisions ?? []].reverse();
+  if (history.status === 404 || (history.value && !rows.length)) return <p class="empty muted">{msg('none')}</p>;
+  return (
+    <section class="revisions">
+      <LoadState of={history} />
+      <ul>
+        {rows.map(({ Number: n, Time, User, Restored, Failed, Services }, i) => (
+          <li key={n}>
+            <button type="button" class="revision" aria-expanded={open === n} onClick={() => setOpen(open === n ? 0 : n)}>
+              <b>{msg('revision', { n })}</b>
+              <span class={`cut ${Failed ? 'bad' : 'muted'}`}>{[i === 0 && msg('current'), Failed && msg('failed'), Restored > 0 && msg('restored', { n: Restored }), User].filter(Boolean).join(', ')}</span>
+              <span class="muted small"><Ago since={secondsOf(Time)} /></span>
+            </button>
+            {open === n && <Details name={name} revision={n} previous={rows[i + 1]?.Number ?? 0} latest={rows[0]?.Number ?? 0} canRestore={mayChange && !isBusy(name) && i > 0 && Services > 0} />}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

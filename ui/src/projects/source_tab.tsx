@@ -1,0 +1,52 @@
+// The source of an existing project: an editor, or a read-only view if it is changed elsewhere.
+import { LoadState } from '../components/page';
+import { useLoad } from '../state/use_resource';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
+import { Files } from './files';
+import { Item } from './plan';
+import { type ProjectSummary, type Source, callOrThrow } from './project_api';
+import { SourceEditor, saveDraft } from './source_editor';
+
+const msg = defineMessages({
+  exported: ['A stack keeps no file, so this one was generated from the running services. To change the tag of an image, also remove its digest.', 'Un stack no guarda su archivo, así que este se generó a partir de los servicios en ejecución. Para cambiar la etiqueta de una imagen, quita también su digest.'],
+  incomplete: ['A stack file cannot express these settings, so deploying it will change them:', 'Un archivo de stack no puede expresar estos ajustes, así que cambiarán al desplegarlo:'],
+  directory: ['The files are in {directory} on {node}.', 'Los archivos están en {directory} en {node}.'],
+  git: ['This project follows Git. To change it, push to its repository.', 'Este proyecto sigue a Git. Para cambiarlo, haz push a su repositorio.'],
+  plain: ['To edit this project here, adopt it first.', 'Para editar este proyecto aquí, adóptalo primero.'],
+});
+
+const ignore = () => undefined;
+
+export function SourceTab({ project }: { project: ProjectSummary }) {
+  const { engine } = useViewState().cluster;
+  const { Name, NodeID = '', Node, Kind, Git, Deployment } = project;
+  const target = { Name, NodeID };
+  const loaded = useLoad(`${Kind} ${Deployment?.Result === 'open'}`, (signal) => callOrThrow<Source>(engine, target, 'source', {}, { signal }), { ignoresEvents: true });
+  const source = loaded.value;
+  if (!source) return <LoadState of={loaded} />;
+  const notes = (
+    <>
+      {source.Exported && <p class="muted">{msg('exported')}</p>}
+      {source.Directory && <p class="muted small">{msg('directory', { directory: source.Directory, node: Node })}</p>}
+      {source.Warnings?.map((text) => <p key={text} class="bad">{text}</p>)}
+      {Boolean(source.Plan?.length) && (
+        <section role="alert">
+          <p class="bad">{msg('incomplete')}</p>
+          <ul>{source.Plan?.map((entry) => <Item key={`${entry.kind} ${entry.name}`} entry={entry} project={Name} />)}</ul>
+        </section>
+      )}
+    </>
+  );
+  if (Git || Kind === 'compose') {
+    return (
+      <div class="source">
+        <Files files={source.Files ?? []} edited={[]} isReadOnly fault={undefined} jump={undefined} change={ignore} upload={ignore} />
+        <div class="beside"><p>{msg(Git ? 'git' : 'plain')}</p>{notes}</div>
+      </div>
+    );
+  }
+  // The text of a stack stays in the editor, because the daemon does not keep it.
+  const onDeployed = () => { if (!source.Exported) saveDraft(Name, null); };
+  return <SourceEditor target={target} source={source} isSwarm={Kind === 'stack'} onDeployed={onDeployed}>{notes}</SourceEditor>;
+}
