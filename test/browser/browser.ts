@@ -165,5 +165,10 @@ export const goTo = (page: Page, hash: string): Promise<void> => page.evaluate((
 
 export const editor = (page: Page, file = 'compose.yaml') => page.getByRole('textbox', { name: `Content of ${file}` });
 
+export async function fillEditor(page: Page, text: string): Promise<void> {
+  await editor(page).and(page.locator(':not([aria-readonly])')).press('Control+a');
+  await page.keyboard.insertText(text);
+}
+
 /** The editor renders only the lines near its viewport, so this suits a short file. */
 export const editorText = async (page: Page): Promise<string> => (await page.locator('.cm-line').allTextContents()).join('\n');

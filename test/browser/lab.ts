@@ -7,7 +7,7 @@ import type { Page } from 'playwright-core';
 import { serveProxy } from '../../ui/mock/proxy';
 import type { Served } from './browser';
 
-const panal = `${process.env['PANAL_BIN'] ?? `${process.cwd()}/build/bin`}/panal`;
+export const panal = `${process.env['PANAL_BIN'] ?? `${process.cwd()}/build/bin`}/panal`;
 export const engineLab = 'browser-engine';
 /** The lab that the web UI itself starts and removes. */
 export const uiLabName = 'browser-page';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { homeCluster, withProjects } from '../../ui/mock/fixtures';
 import type { World } from '../../ui/mock/world';
-import { editor, editorText, goTo, waitUntil } from './browser';
+import { editor, editorText, fillEditor, goTo, waitUntil } from './browser';
 import { clusterTest } from './mock';
 
 const file = `services:
@@ -21,7 +21,7 @@ const result = (Result: object) => ({ body: `${JSON.stringify({ Result })}\n` })
 async function startStack(page: Page, text: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
   await page.getByLabel('Runs on').selectOption('swarm');
-  await editor(page).fill(text);
+  await fillEditor(page, text);
 }
 
 function withStack(mode: 'global' | 'replicated' = 'replicated'): World {
@@ -54,7 +54,7 @@ clusterTest('a changed file shows its plan, with the services that it removes', 
   await startStack(page, file);
   await deploy(page).click();
   await page.getByRole('link', { name: 'Source' }).click();
-  await editor(page).fill(file.replace(/ {2}cola:[^]*/, ''));
+  await fillEditor(page, file.replace(/ {2}cola:[^]*/, ''));
   await page.getByRole('textbox', { name: 'TAG' }).fill('2');
   await beside(page).getByText('saludos:1 → saludos:2').waitFor();
   assert.match(await beside(page).innerText(), /Will be removed\s+cola service/);
@@ -109,7 +109,7 @@ clusterTest('a variable without a value must be filled in', { hash: '#/new' }, a
 clusterTest('a running stack opens with its warnings, and a deployment shows its questions and its outcome', { hash: '#/projects/tienda/source', world: () => withStack('global') }, async (page) => {
   assert.match(await beside(page).getByRole('alert').innerText(), /cannot express[^]*deploy.mode global → replicated/);
   await editor(page).getByText('saludos:1').waitFor();
-  await editor(page).fill(file);
+  await fillEditor(page, file);
   await page.getByRole('link', { name: 'Usage' }).click();
   await page.getByRole('link', { name: 'Source' }).click();
   await waitUntil('the edit is kept', () => editorText(page), (text) => text === file);
@@ -150,7 +150,8 @@ clusterTest('40 projects are sorted, filtered and searched with the keyboard', {
   await waitUntil('all are listed', names, (all) => all.length === 40 && all[0] === 'forgejo');
   await page.locator('td[data-head=Memory]', { hasText: /\d/ }).first().waitFor();
   await page.getByRole('button', { name: 'Memory' }).press('Enter');
-  await waitUntil('the largest is first', names, (all) => all[0] === 'vaultwarden-2');
+  const megabytes = async () => (await page.locator('td[data-head=Memory]').allInnerTexts()).map((text) => parseFloat(text) * (text.endsWith('GB') ? 1024 : 1));
+  await waitUntil('the largest are first', megabytes, (all) => new Set(all).size > 1 && all.every((size, i) => size <= (all[i - 1] ?? size)));
   await page.keyboard.press('/');
   await page.keyboard.type('wiki-3');
   await waitUntil('one is left', names, (all) => all.join() === 'wiki-3');

@@ -24,7 +24,7 @@ clusterTest('scaling shows a preview and then takes effect', {}, async (page) =>
 
 clusterTest('the settings section shows the spec and opens the editor', {}, async (page) => {
   await open(page, 'redis');
-  await page.getByText('Settings', { exact: true }).click();
+  await page.getByRole('heading', { name: 'Settings' }).click();
   await page.locator('.settings dd').getByText('SALUDO=<b>hola</b>').waitFor();
   await page.getByRole('button', { name: 'Edit settings' }).click();
   await group(page, 'Environment').click();

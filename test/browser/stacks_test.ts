@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import type { Page } from 'playwright-core';
-import { editor, editorText, goTo, pageSuite, waitUntil } from './browser';
+import { editorText, fillEditor, goTo, pageSuite, waitUntil } from './browser';
 import { type Opened, enterCode, lab, runPanal, startUi } from './lab';
 
 const timeoutMs = 120_000;
@@ -53,12 +53,12 @@ step('a typo is located and a correction is suggested', async (page) => {
   await page.getByRole('link', { name: 'New project' }).click();
   await page.getByLabel('Runs on').selectOption('swarm');
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
-  await editor(page).fill(file);
+  await fillEditor(page, file);
   assert.match(await page.locator('.fault').innerText(), /compose.yaml, line 3, column 5\s+.*'imagee' not allowed \(did you mean image\?\)/);
 });
 
 step('the corrected file deploys once its variable is set', async (page) => {
-  await editor(page).fill(file.replace('imagee', 'image'));
+  await fillEditor(page, file.replace('imagee', 'image'));
   await page.getByText('These variables need a value: SALUDO.').waitFor();
   await page.getByRole('textbox', { name: 'SALUDO' }).fill('hola');
   await page.getByRole('button', { name: 'Deploy tienda' }).click();
@@ -70,7 +70,7 @@ step('the corrected file deploys once its variable is set', async (page) => {
 });
 
 step('a changed file shows its plan and updates the stack', async (page) => {
-  await editor(page).fill(`${file.replace('imagee: saludos:1', 'image: saludos:2')}    deploy: {replicas: 2}\n`);
+  await fillEditor(page, `${file.replace('imagee: saludos:1', 'image: saludos:2')}    deploy: {replicas: 2}\n`);
   await page.locator('.beside').getByText('saludos:1 → saludos:2').waitFor();
   await deploy(page);
   await openTab(page, 'Services');
@@ -116,7 +116,7 @@ step('the running stack opens in the editor, and deploying that text changes not
     revisions: docker('stack', 'history', '--quiet', 'tienda'),
     objects: [docker('secret', 'inspect', 'tienda_key'), docker('config', 'inspect', 'tienda_settings'), docker('volume', 'inspect', 'tienda_data')],
   });
-  await editor(page).fill(fileWithState);
+  await fillEditor(page, fileWithState);
   await page.getByLabel('KEY', { exact: true }).fill('secret');
   await deploy(page);
   const before = readState();

@@ -4,7 +4,6 @@ import { LoadState } from '../components/page';
 import { LogList } from '../service/log_list';
 import { useLoad } from '../state/use_resource';
 import { useViewState } from '../state/view_state';
-import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { stripControls } from '../service/log_lines';
 import { type Logs, type Scope, historyPath } from './history_api';
@@ -34,7 +33,6 @@ export function LogHistory({ scope, term, label }: { scope: Scope; term: string;
   const { Lines = [], Truncated } = logs.value ?? {};
   const lines = Lines.map(({ Time, Container, Text }, key) => ({ key, time: Time, source: Container, text: stripControls(Text) })).reverse();
   const oldest = lines[0]?.time ?? '';
-  const end = `${Math.floor(secondsOf(oldest))}${/\.\d+/.exec(oldest)?.[0] ?? ''}`; // A number would lose the nanoseconds.
   return (
     <>
       <LoadState of={logs} />
@@ -42,7 +40,7 @@ export function LogHistory({ scope, term, label }: { scope: Scope; term: string;
       {logs.value && !lines.length && <p class="muted">{msg('nothing')}</p>}
       <LogList key={path} lines={lines} term={searched} label={label} showsDates />
       <div>
-        {Truncated && <button type="button" class="quiet" onClick={() => setQuery({ searched, ends: [...ends, end] })}>{msg('earlier')}</button>}
+        {Truncated && <button type="button" class="quiet" onClick={() => setQuery({ searched, ends: [...ends, oldest] })}>{msg('earlier')}</button>}
         {ends.length > 0 && <button type="button" class="quiet" onClick={() => setQuery({ searched, ends: ends.slice(0, -1) })}>{msg('later')}</button>}
       </div>
     </>

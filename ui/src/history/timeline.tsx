@@ -19,6 +19,7 @@ const types = {
   deployed: ['Deployed', 'Se desplegó'],
   'deployment-failed': ['Deployment failed', 'Falló el despliegue'],
   updated: ['Updated', 'Se actualizó'],
+  moved: ['Moved', 'Se movió'],
   rebooted: ['Rebooted', 'Se reinició'],
   'node-down': ['Went down', 'Se cayó'],
   'node-up': ['Came back', 'Volvió'],

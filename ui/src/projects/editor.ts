@@ -38,6 +38,13 @@ const markedLine = StateField.define<DecorationSet>({
 
 const highlights = HighlightStyle.define([{ tag: tags.propertyName, class: 'is-key' }, { tag: tags.string, class: 'is-string' }, { tag: tags.comment, class: 'is-comment' }]);
 
+/** Chrome would write inline styles to join the lines, which the Content Security Policy forbids. */
+function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): boolean {
+  if (inputType !== 'insertText' || data === null || view.state.readOnly || view.state.selection.main.empty) return false;
+  view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+  return true;
+}
+
 /** Tab is not bound, so that it moves the focus as everywhere else. */
 export function openEditor(parent: HTMLElement, { text, label, isYaml, isReadOnly, onChange }: EditorOptions): Editor {
   let current = text;
@@ -54,7 +61,7 @@ export function openEditor(parent: HTMLElement, { text, label, isYaml, isReadOnl
       lineNumbers(), history(), keymap.of([...defaultKeymap, ...historyKeymap]), isYaml ? [yaml(), syntaxHighlighting(highlights)] : [], markedLine, listener,
       EditorState.readOnly.of(isReadOnly), EditorView.contentAttributes.of({ 'aria-label': label }),
       // The page takes a dropped file as a file of the project.
-      EditorView.domEventHandlers({ drop: (event) => Boolean(event.dataTransfer?.files.length) }),
+      EditorView.domEventHandlers({ drop: (event) => Boolean(event.dataTransfer?.files.length), beforeinput: typeOverSelection }),
     ],
   });
   return {
