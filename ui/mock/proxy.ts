@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { type Mock, sendFile } from './server';
 
-const isServerPath = (path: string): boolean => /^\/(session|engine|lab)\b/.test(path);
+const isServerPath = (path: string): boolean => /^\/(session|engine|lab|stacks)\b/.test(path);
 
 /** `panal ui` accepts only requests from its own origin. */
 function headersFor(target: URL, incoming: IncomingMessage): IncomingMessage['headers'] {

@@ -46,10 +46,10 @@ interface Props {
   close: () => void;
 }
 
-function commandOf({ Name, Workloads = [] }: ProjectSummary, action: 'restart' | 'stop' | 'start' | 'remove', replicasOf: (id: string) => number): string {
+function commandOf({ Name, Workloads = [] }: ProjectSummary, action: 'restart' | 'stop' | 'start' | 'remove', replicasOf: (id: string) => string | number): string {
   if (action === 'remove') return `panal stack rm ${shellQuote(Name)}`;
   const services = Workloads.filter(({ Type }) => Type === 'service').map(({ ID, Name: name }) => (
-    action === 'restart' ? `panal service update --force ${shellQuote(name)}` : `panal service scale ${shellQuote(name)}=${action === 'stop' ? 0 : replicasOf(ID) || 'N'}`
+    action === 'restart' ? `panal service update --force ${shellQuote(name)}` : `panal service scale ${shellQuote(name)}=${action === 'stop' ? 0 : replicasOf(ID)}`
   ));
   return [...(Workloads.some(({ Type }) => Type === 'container') ? [`panal compose -p ${shellQuote(Name)} ${action}`] : []), ...services].join(' && ');
 }
@@ -60,6 +60,7 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   const [warned, setWarned] = useState<string[]>([]);
   const { Name: name, Workloads = [], Git } = project;
   const title = msg('of', { action: msg(action), name });
+  const replicasOf = (id: string) => cluster.service(id)?.labels?.['panal.stopped-replicas'] ?? cluster.service(id)?.wanted ?? 0;
   const isEnding = action === 'stop' || action === 'remove';
   const execute = async () => {
     setWorking(true);
@@ -80,7 +81,7 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   return (
     <ConfirmForm
       title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking}
-      command={commandOf(project, action, (id) => cluster.service(id)?.wanted ?? 0)} execute={() => refreshAfter(execute())} close={close} staysOpen
+      command={commandOf(project, action, replicasOf)} execute={() => refreshAfter(execute())} close={close} staysOpen
     />
   );
 }

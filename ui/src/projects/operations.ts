@@ -1,6 +1,6 @@
 // The deployments and rollbacks that this tab has started. They go on while the user looks at other pages.
 import { signal } from '@preact/signals';
-import { type ApiClient, ApiError, messageOf } from '../api/client';
+import { ApiClient, ApiError, messageOf } from '../api/client';
 import { refreshAfter } from '../state/use_resource';
 import { type Deployment, type Edit, type EditResult, type Target, call, stackPath } from './project_api';
 
@@ -79,6 +79,26 @@ export function deploy(engine: ApiClient, target: Target, edit: Edit): Promise<b
       Accepted.push(...questions);
       update({ state: 'working' });
     }
+  });
+}
+
+interface StackStep {
+  told?: string;
+  warning?: string;
+  done?: boolean;
+  fault?: { message: string; undone?: boolean };
+}
+
+/** Only `panal ui` has the user's registry credentials, so it deploys a stack that needs them. It takes a single file. */
+export function deployWithCredentials(stack: string, { Files = [], Variables: values }: Edit): Promise<boolean> {
+  return run(stack, 'deployment', async (update, current) => {
+    await new ApiClient('/stacks').follow<StackStep>('/deploy', { stack, text: Files[0]?.Text, values, prune: true, login: true }, ({ told, warning, done, fault }) => {
+      if (told) update({ output: `${current().output}${told}\n` });
+      if (warning) update({ warnings: [...current().warnings, warning] });
+      if (done) update({ state: 'done' });
+      if (fault) update({ state: fault.undone ? 'undone' : 'failed', error: fault.message });
+    });
+    if (current().state === 'working') update({ state: 'interrupted' });
   });
 }
 

@@ -4,12 +4,13 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../api/client';
 import { Command } from '../components/command';
+import { LoginCheckbox, loginFlag } from '../components/login';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
-import { type Draft, editOf, emptyDraft, filesOf, mentionedVariables, withFiles, withUploads } from './draft';
+import { type Draft, defaultFileName, editOf, emptyDraft, filesOf, mentionedVariables, withFiles, withUploads } from './draft';
 import { Files, type Position } from './files';
-import { deploy, isBusy } from './operations';
+import { deploy, deployWithCredentials, isBusy } from './operations';
 import { Plan } from './plan';
 import { type Edit, type EditResult, type Source, type SourceFile, type Target, call } from './project_api';
 
@@ -65,9 +66,10 @@ function usePreview(target: Target, edit: Edit, isEnabled: boolean): { preview: 
 
 const looksSecret = (name: string): boolean => /pass|secret|token|key/i.test(name);
 
-function commandOf({ Name }: Target, { Variables = {}, RemovedVariables = [], Swarm }: Edit, node: string): string {
+function commandOf({ Name }: Target, { Variables = {}, RemovedVariables = [], Swarm }: Edit, node: string, sendsCredentials: boolean): string {
   const assignments = Object.entries(Variables).map(([name, value]) => `${name}=${looksSecret(name) ? '\u2026' : shellQuote(value)}`);
   const project = `-p ${Name ? shellQuote(Name) : '\u2026'}`;
+  if (sendsCredentials) return [...assignments, `panal stack deploy --atomic --prune ${loginFlag} -c ${defaultFileName}`, shellQuote(Name)].join(' ');
   if (Swarm) return [...assignments, 'panal deploy --swarm', project].join(' ');
   return ['panal deploy', project, ...(node ? [`--node ${shellQuote(node)}`] : []), ...assignments.map((text) => `--env ${text}`), ...RemovedVariables.map((name) => `--env-rm ${name}`)].join(' ');
 }
@@ -129,7 +131,10 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
   const latestDraft = useRef(draft);
   latestDraft.current = draft;
   const [jump, setJump] = useState<Position>();
+  const [wantsCredentials, setWantsCredentials] = useState(false);
   const files = filesOf(source, draft);
+  const canSendCredentials = isSwarm && files.length === 1;
+  const sendsCredentials = wantsCredentials && canSendCredentials;
   const edit = { ...editOf(source, draft), Swarm: isSwarm };
   const hasContent = files.some(({ Text, Base64 }) => Base64 ?? Text?.trim());
   const isWorking = isBusy(target.Name);
@@ -142,7 +147,7 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
     onUpload?.(uploads);
   };
   const start = async () => {
-    if (await deploy(cluster.engine, target, edit)) onDeployed(draft);
+    if (await (sendsCredentials ? deployWithCredentials(target.Name, edit) : deploy(cluster.engine, target, edit))) onDeployed(draft);
   };
   const status = !hasContent ? 'begin' : !target.Name ? 'needsName' : !isCurrent && !isWorking && 'checking';
   return (
@@ -161,8 +166,9 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
         {status && <p class="muted">{msg(status)}</p>}
         {hasContent && (
           <section class="foot">
+            {canSendCredentials && <LoginCheckbox value={wantsCredentials} change={setWantsCredentials} />}
             <span class="muted small">{msg('same')}</span>
-            <Command line={commandOf(target, edit, isNew && target.NodeID ? cluster.nodeName(target.NodeID) : '')} />
+            <Command line={commandOf(target, edit, isNew && target.NodeID ? cluster.nodeName(target.NodeID) : '', sendsCredentials)} />
             <p class="muted small">{msg('undone')}</p>
             <div class="buttons">
               {draft !== emptyDraft && <button type="button" class="quiet" disabled={isWorking} onClick={() => saveDraft(key, null)}>{msg('discard')}</button>}
