@@ -195,8 +195,8 @@ void test('an upload becomes the Compose file of a new project, unless that has 
 });
 
 void test('the variables of a Compose file are found with their defaults', () => {
-  const Text = 'a: ${TAG:-1} $PORT $$HOME $${PATH} ${KEY:?needed}\n  # ${OLD}';
-  assert.deepEqual([...mentionedVariables([{ Name: 'compose.yaml', Text }, { Name: 'run.sh', Text: '$X' }])], [['TAG', '1'], ['PORT', ''], ['KEY', '']]);
+  const Text = 'a: ${TAG:-1} $PORT $$HOME $${PATH} ${KEY:?needed}\n  # ${OLD}\nsecrets: {db: {environment: DB}}';
+  assert.deepEqual([...mentionedVariables([{ Name: 'compose.yaml', Text }, { Name: 'run.sh', Text: '$X' }])], [['DB', ''], ['TAG', '1'], ['PORT', ''], ['KEY', '']]);
 });
 
 void test('a commit links to the web address of its repository', () => {

@@ -56,5 +56,7 @@ export function editOf(source: Source, draft: Draft): Edit {
 export function mentionedVariables(files: readonly SourceFile[]): Map<string, string> {
   const text = files.filter(({ Name }) => isYaml(Name)).map(({ Text = '' }) => Text.replace(/^\s*#.*/gm, '')).join('\n');
   const found = [...text.matchAll(/\$(?:\$|\{([A-Za-z_]\w*)(?::?-([^}\n]*))?|([A-Za-z_]\w*))/g)];
-  return new Map(found.flatMap(([, braced, fallback = '', name = braced]) => (name ? [[name, fallback]] : [])));
+  // A secret or config can take its content from a variable.
+  const sources = [...text.matchAll(/\benvironment: +["']?([A-Za-z_]\w*)/g)].map(([, name = '']) => [name, ''] as const);
+  return new Map([...sources, ...found.flatMap(([, braced, fallback = '', name = braced]) => (name ? [[name, fallback] as const] : []))]);
 }
