@@ -133,9 +133,9 @@ step('the running stack opens in the editor, and deploying that text changes not
   await deploy(page);
   assert.deepEqual(readState(), before);
 
-  docker('service', 'update', '--detach', '--oom-score-adj', '5', 'tienda_db');
+  docker('service', 'update', '--detach', '--container-label-rm', 'com.docker.stack.namespace', 'tienda_db');
   await page.reload();
-  assert.match(await page.locator('.beside').getByRole('alert').innerText(), /cannot express[^]*oom_score_adj 5/);
+  assert.match(await page.locator('.beside').getByRole('alert').innerText(), /cannot express[^]*db service[^]*labels/);
 });
 
 step('the stack is removed with its network', async (page) => {
