@@ -4,6 +4,7 @@
 #pragma once
 #include "api/api.h"
 #include "daemon/access_services.h"
+#include "daemon/history_services.h"
 #include "daemon/listeners.h"
 #include "daemon/monitoring.h"
 #include "node/http_ingress/certificates.h"
@@ -36,6 +37,7 @@ struct DaemonDeps {
   std::string unpack_path;
   // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;
+  web::WebListener::OpenPort open_web_port;
 };
 
 // Blocks the signals that Daemon handles. Must be called before any thread starts, because a signal that is
@@ -61,6 +63,7 @@ class Daemon {
   DaemonDeps deps_;
   AsyncFd signals_;
   Monitoring monitoring_;
+  HistoryServices history_;
   const std::unique_ptr<WebCrypto> web_crypto_;
   IngressCertificates certificates_;
   AccessServices access_;

@@ -240,8 +240,6 @@ Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   return remove_firewall_rules(options.exec_root);
 }
 
-std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
-
 // Also adds the security options and their warnings to `info`. The result points into `options`, so that a
 // reload changes the runtimes.
 Result<ContainerSettings> prepare_container_settings(AsioLoop& loop, const DaemonOptions& options,
@@ -481,7 +479,8 @@ Result<> run(DaemonOptions options) {
       std::bind_front(reload_options, std::ref(devices), std::ref(registry), std::ref(cluster_volumes));
   Daemon daemon({loop, options, supervisor, events, networks, kernel.dns_servers(), containers,
                  facts.observer, build_services.builder, swarm, api, server, recovery, projects, git,
-                 program_dir + "/panal-unpack", on_reload});
+                 program_dir + "/panal-unpack", on_reload,
+                 std::bind_front(&firewall::HostFirewall::set_web_port, &kernel.host_firewall())});
   run_and_exit(daemon, kernel);
 }
 

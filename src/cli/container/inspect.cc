@@ -3,12 +3,14 @@
 #include <cstdio>
 
 #include "cli/attach/stream_copier.h"
+#include "cli/command/node_flag.h"
 #include "cli/container/commands.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/rows.h"
 #include "cli/format/table.h"
 #include "cli/format/values.h"
+#include "cli/history/log_search.h"
 #include "cli/options/filters.h"
 #include "cli/top/top.h"
 #include "client/containers.h"
@@ -122,6 +124,9 @@ Result<int> show_ports(Session& session) {
 }
 
 Result<int> show_logs(Session& session) {
+  if (searches_log_history(session.args))
+    return search_log_history(session.client, session.args, session.args.positional);
+  TRYV(apply_node_flag(session));
   const std::string& name = session.args.positional[0];
   TRY(const client::ContainerDetails container, session.client.containers().inspect(name));
   TRY(const client::LogOptions options, parse_log_flags(session.args));

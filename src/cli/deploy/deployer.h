@@ -2,9 +2,28 @@
 // into steps, and the leader carries out both.
 #pragma once
 #include "cli/compose/swarm/options.h"
+#include "cli/compose/swarm/plan.h"
 #include "cli/deploy/home_session.h"
 
 namespace panal::deploy {
+
+// What the leader adds for a project of a followed repository.
+struct FollowOptions {
+  std::string default_node;   // the ID of the home, if the project has none yet
+  bool asks_before_takeover;  // of a stack or of containers with the project's name
+  std::function<bool(const std::string& path)> is_changed_file;  // since the last success
+  std::vector<std::string> removed_files;                        // the earlier inputs that the commit lacks
+  std::function<Result<>(const std::string& deployment_id)> before_sending;
+};
+
+// What a deployment has found out, as far as it has come.
+struct ProjectReport {
+  std::string node;  // the name of the home
+  home::Preparation preparation;
+  compose::Plan plan;  // of the swarm's part, in a dry run
+  bool adopts = false, is_unchanged = false;
+  std::string deployment;  // its ID, once the swarm has accepted it
+};
 
 struct ProjectOptions {
   compose::LoadOptions load = {};
@@ -14,13 +33,9 @@ struct ProjectOptions {
   std::vector<std::string> removed_variables = {};
   Ask ask = ask_to_continue;
   Checkout* checkout = nullptr;  // set if the project's directory is in one
-
-  // These are for a followed repository.
-  std::string default_node = {};      // the ID of the home, if the project has none yet
-  bool asks_before_takeover = false;  // of a stack or of containers with the project's name
-  std::function<bool(const std::string& path)> is_changed_file = nullptr;  // since the last success
-  std::vector<std::string> removed_files = {};  // the earlier inputs that the commit lacks
-  std::function<Result<>(const std::string& deployment_id)> before_sending = nullptr;
+  std::optional<FollowOptions> followed = {};
+  std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
+  ProjectReport* report = nullptr;
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

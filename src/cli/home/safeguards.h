@@ -15,7 +15,9 @@ struct Candidate {
   const SentFiles* sent;  // null if the sender is at home
 };
 
-// Fails for a variable that has become unset, for a change that would leave data behind, and for a port in
+// Returns the variables that have become unset.
+std::vector<std::string> find_missing_variables(const Candidate& candidate);
+// Fails for such a variable, for a change that would leave data behind, and for a port in
 // use.
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate);
 // Fails if a relative mount leaves the root, and `needs_repository` says that it cannot do without that.
@@ -23,7 +25,7 @@ Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const s
                                    const std::string& root,
                                    const std::function<bool(const std::string& source)>& needs_repository);
 // Each is a statement, to which the user responds with yes or no.
-std::vector<std::string> find_questions(const compose::Context& ctx, const Candidate& candidate);
+Result<std::vector<std::string>> find_questions(const compose::Context& ctx, const Candidate& candidate);
 // Returns one more, or an empty string, once it is known what happens to the containers.
 std::string find_adoption_question(const Candidate& candidate, const std::vector<ContainerChange>& changes);
 

@@ -80,6 +80,7 @@ void fields(A& a, DaemonOptions& options) {
   a("tlsverify", options.tlsverify);
   a("allow-plain-tcp", options.allow_plain_tcp);
   a("allow-backup-get", options.allow_backup_get);
+  a("history", options.history);
   a("tlscacert", options.tlscacert);
   a("tlscert", options.tlscert);
   a("tlskey", options.tlskey);
@@ -103,6 +104,7 @@ void fields(A& a, DaemonOptions& options) {
   a("volume-rate", options.volume_rate);
   a("log-driver", options.log_driver);
   a("log-opts", options.log_opts);
+  a("limit-logs", options.limit_logs);
   a("dns", options.dns);
   a("dns-opts", options.dns_opts);
   a("dns-search", options.dns_search);

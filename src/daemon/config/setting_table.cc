@@ -66,6 +66,8 @@ constexpr SettingDescription kSettings[] = {
      "Level of the daemon's log: \"debug\", \"info\", \"warn\", \"error\" or \"fatal\" (default \"info\")"},
     {"log-format", "log-format", 0, SettingKind::kString, "string",
      "Format of the daemon's log: \"text\" or \"json\" (default \"text\")"},
+    {"history", "history", 0, SettingKind::kBool, "",
+     "Keep past events, usage and the logs of replaced containers on this node (default true)"},
     {"metrics-addr", "metrics-addr", 0, SettingKind::kString, "string",
      "Address on which to serve Prometheus metrics without authentication, as IP:PORT (default: off)"},
     {"users-addr", "users-addr", 0, SettingKind::kString, "string",
@@ -97,6 +99,9 @@ constexpr SettingDescription kSettings[] = {
      "Default log driver for containers (default \"json-file\")"},
     {"log-opts", "log-opt", 0, SettingKind::kMap, "map",
      "Default log driver option for containers, as KEY=VALUE"},
+    {"limit-logs", "limit-logs", 0, SettingKind::kBool, "",
+     "Keep three log files of 10 MB for each new container, if the default log driver is json-file and has "
+     "no max-size (default false)"},
     {"dns", "dns", 0, SettingKind::kList, "list",
      "IP address of a DNS server for containers (default: the host's servers)"},
     {"dns-opts", "dns-opt", 0, SettingKind::kList, "list",
