@@ -27,6 +27,7 @@ Task<void> WebSocketExchange::discard_input(Stream& input) {
     if (!n || *n == 0) break;
   }
   closed_ = true;
+  hangup_.notify(loop_);
   if (on_close_) on_close_();
 }
 
@@ -93,9 +94,17 @@ Task<Result<>> WebSocketExchange::end_chunked() {
   co_return Result<>{};
 }
 
-Task<Result<Stream*>> WebSocketExchange::hijack(std::string) {
-  co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
+Task<Result<size_t>> WebSocketExchange::ResponseStream::read(std::span<char>) { co_return size_t{0}; }
+
+Task<void> WebSocketExchange::ResponseStream::wait_for_hangup() {
+  while (!exchange_.closed_) co_await exchange_.hangup_.wait(exchange_.loop_);
 }
+
+Task<Result<Stream*>> WebSocketExchange::hijack(std::string content_type) {
+  CO_TRYV(co_await begin_chunked(200, std::move(content_type)));
+  co_return &response_;
+}
+
 Task<Result<Stream*>> WebSocketExchange::upgrade(std::string) {
   co_return fail(Code::kUnsupported, "a response that is sent over a WebSocket cannot be upgraded");
 }

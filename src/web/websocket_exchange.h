@@ -4,6 +4,7 @@
 #pragma once
 #include <memory>
 
+#include "io/event.h"
 #include "io/loop.h"
 #include "io/stream.h"
 #include "io/websocket.h"
@@ -29,6 +30,7 @@ class WebSocketExchange final : public HttpExchange {
   Task<Result<>> begin_chunked(int status, std::string content_type) override;
   Task<Result<>> write(std::string_view data) override;
   Task<Result<>> end_chunked() override;
+  // The stream only carries the response, and has no input.
   Task<Result<Stream*>> hijack(std::string content_type) override;
   Task<Result<Stream*>> upgrade(std::string protocol) override;
   Stream* take_connection() override { return inner_.take_connection(); }
@@ -38,6 +40,19 @@ class WebSocketExchange final : public HttpExchange {
   void abort() override { inner_.abort(); }
 
  private:
+  class ResponseStream final : public Stream {
+   public:
+    explicit ResponseStream(WebSocketExchange& exchange) : exchange_(exchange) {}
+    Task<Result<size_t>> read(std::span<char> buffer) override;
+    Task<Result<>> write(std::string_view data) override { return exchange_.write(data); }
+    void close_write() override {}
+    Task<void> wait_for_hangup() override;
+    void close() override { exchange_.transport_->close(); }
+
+   private:
+    WebSocketExchange& exchange_;
+  };
+
   Task<Result<>> open();
   Task<void> discard_input(Stream& input);
 
@@ -47,6 +62,8 @@ class WebSocketExchange final : public HttpExchange {
   std::unique_ptr<WebSocketStream> socket_;
   std::function<void()> on_close_;
   bool closed_ = false, ended_ = false;
+  Event hangup_;
+  ResponseStream response_{*this};
   Scope scope_;
 };
 

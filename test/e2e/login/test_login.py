@@ -78,10 +78,11 @@ class SingleServerTest(LoginCase):
         self.panal("ui", "enable", "--port", "8443").check()
         self.assertFalse(browser.is_served())
         browser.port = 8443
-        stream = self.opened(browser.socket("/engine/events"))
+        stream, feed = self.opened(browser.socket("/engine/events")), self.opened(browser.socket("/engine/panal/changes"))
+        feed.read_until(b'"all":true')
 
         self.panal("ui", "disable").check()
-        self.assertEqual(stream.close_code(), 1006)
+        self.assertEqual((stream.close_code(), feed.close_code()), (1006, 1006))
         self.assertFalse(browser.is_served())
         self.assertFails(self.panal("user", "invite", "admin"), "panal ui enable")
         self.panal("ui", "enable").check()
