@@ -55,7 +55,7 @@ static JsonObject differences_json(const StackHistory& history, uint64_t a, uint
     if (!others.contains(name) || !is_same_in_history(recorded->spec, others.at(name)->spec))
       services.emplace_back(name);
   return {{"Services", services},
-          {"AtHome", describe_home_changes(history, a, b)},
+          {"AtHome", describe_home_changes(history, b, a)},
           {"Content", json_array(find_changed_versions(history, std::min(a, b), std::max(a, b)))}};
 }
 
