@@ -43,13 +43,20 @@ static bool is_new_swarm_of(const Store& store, const std::string& node_id) {
          (store.nodes.size() == 1 && self && self->meta.created == store.cluster.meta.created);
 }
 
+// Whether this node has just created the swarm, which does not have the node's objects yet.
+static bool lacks_local_objects(const Store& store, const std::string& node_id, const ObjectTable& local) {
+  return !local.empty() && store.object_table().empty() && !store.nodes.empty() &&
+         is_new_swarm_of(store, node_id);
+}
+
 // A node that has joined must never hand over, even as the last one, because its users would gain access.
 bool ObjectStore::is_hand_over_due() const {
   if (local_table().empty() || !store() || !is_new_swarm_of(*store(), swarm_.node_id())) return false;
   const auto is_same = [](const auto& a, const auto& b) {
     return a.first == b.first && a.second.text == b.second.text;
   };
-  return table().empty() || std::ranges::equal(table(), local_table(), is_same);
+  const ObjectTable& shared = store()->object_table();
+  return shared.empty() || std::ranges::equal(shared, local_table(), is_same);
 }
 
 Task<Result<>> ObjectStore::hand_over() {
@@ -98,7 +105,10 @@ const Store* ObjectStore::store() const {
 Task<Result<>> ObjectStore::catch_up() {
   if (!swarm_.is_member()) co_return Result<>{};
   CO_TRY(const ManagerPtr manager, swarm_.require_manager());
-  co_return co_await manager->catch_up();
+  CO_TRYV(co_await manager->catch_up());
+  // The caller may write next, and a swarm with any other object gets no hand-over.
+  if (lacks_local_objects(manager->store(), swarm_.node_id(), local_table())) CO_TRYV(co_await hand_over());
+  co_return Result<>{};
 }
 
 Task<void> ObjectStore::wait(Duration timeout, CancelToken& stop) {
@@ -109,7 +119,10 @@ const ObjectTable& ObjectStore::local_table() const { return local_ ? local_->ta
 
 const ObjectTable& ObjectStore::table() const {
   if (!swarm_.is_member()) return local_table();
-  return store() ? store()->object_table() : kNoObjects;
+  if (!store()) return kNoObjects;
+  // The users stay valid while one of them creates the swarm.
+  return lacks_local_objects(*store(), swarm_.node_id(), local_table()) ? local_table()
+                                                                        : store()->object_table();
 }
 
 const ObjectTable& ObjectStore::dormant_table() const {
