@@ -5,6 +5,7 @@ import { createHmac } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { editor, editorText, fillEditor, goTo, pageSuite, waitUntil } from './browser';
+import { lab } from './lab';
 import { type Server, acceptInvitation, password, startServer } from './server';
 
 const timeoutMs = 120_000;
@@ -51,7 +52,7 @@ async function confirm(page: Page): Promise<void> {
 
 /** Waits for the outcome of a deployment or rollback, and returns its text. */
 async function outcome(page: Page, title: string): Promise<string> {
-  const steps = page.locator('.page > .steps', { has: page.getByRole('button', { name: 'Close' }) });
+  const steps = page.locator('.page > .steps, .page-body > .steps:not(.is-done)').filter({ has: page.getByRole('button', { name: 'Close' }) });
   const text = await steps.innerText();
   assert.ok(text.startsWith(title), text);
   await steps.getByRole('button', { name: 'Close' }).click();
@@ -136,6 +137,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
   });
 
   step('see all containers and projects', async (page) => {
+    if (isSwarm) await server.on('node1', `panal save saludos:1 | panal --host unix://${server.directory}/node2/docker.sock load`);
     mkdirSync(`${server.directory}/blog`);
     writeFileSync(`${server.directory}/blog/compose.yaml`, blogFile);
     await server.on(far, `cd ${server.directory}/blog; panal compose up -d 2>&1; panal exec blog-web-1 sh -c 'echo "<script>alert(1)</script>" > /posts/first.html'`);
@@ -279,6 +281,11 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await confirm(page);
     await heading(page, /^Restored from the backup/);
     assert.equal(await inShop('cat /orders/last'), 'apples');
+    if (isSwarm) return;
+    await click(page, 'Undo the restore');
+    await confirm(page);
+    await heading(page, 'The restore was undone');
+    assert.equal(await inShop('cat /orders/last'), 'pears');
   });
 
   step('see CPU and memory over time', async (page) => {
@@ -321,7 +328,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await page.locator('.detail').getByText('panal node add USER@HOST').waitFor();
     if (!isSwarm) return; // Opening a private swarm needs SSH or the machine's address.
     const join = await server.on('node1', await page.locator('.detail code', { hasText: 'join-token worker' }).innerText());
-    await server.on('node1', `panal lab --name ${name} add --alone`);
+    lab(name, 'add', '--alone');
     await server.on('node3', /\w+ swarm join .*/.exec(join)?.[0] ?? '');
     await page.locator('.node .head', { hasText: 'node3' }).waitFor();
   });
@@ -420,6 +427,19 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     });
     return;
   }
+
+  step('check for newer images, and add an alert channel', async (page) => {
+    await openProject(page, 'shop', 'Services');
+    await click(page, 'Check images');
+    await page.locator('.confirm-form li', { hasText: /web saludos:1 (not from a registry|unknown)/ }).waitFor();
+    await goTo(page, '#/settings/alerts');
+    await click(page, 'Add a channel');
+    await page.getByLabel('URL').fill('http://127.0.0.1:1/hook');
+    await confirm(page);
+    await click(page, 'Send a test');
+    await click(page, 'Send');
+    await page.getByRole('alert').getByText(/refused/).waitFor();
+  });
 
   step('a project follows Git, and is read-only', async (page) => {
     const repository = `${server.directory}/wiki`;

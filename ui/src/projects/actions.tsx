@@ -88,7 +88,7 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
 
 function Adoption({ project, close }: Props) {
   const { engine } = useViewState().cluster;
-  const preview = useLoad('preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { ignoresEvents: true });
+  const preview = useLoad('preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { isOnce: true });
   const title = msg('of', { action: msg('adopt'), name: project.Name });
   return (
     <ConfirmForm
@@ -110,7 +110,7 @@ interface ImageState {
 
 function ImageCheck({ project, close }: Props) {
   const { engine } = useViewState().cluster;
-  const check = useLoad('images', (signal) => callOrThrow<{ Images?: ImageState[] }>(engine, project, 'images', {}, { signal }), { ignoresEvents: true });
+  const check = useLoad('images', (signal) => callOrThrow<{ Images?: ImageState[] }>(engine, project, 'images', {}, { signal }), { isOnce: true });
   const images = check.value?.Images ?? [];
   const canUpdate = project.Kind !== 'compose' && images.some(({ State }) => State === 'outdated');
   return (

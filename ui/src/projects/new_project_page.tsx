@@ -35,12 +35,13 @@ function FromFiles() {
   const info = cluster.info.value;
   const isAdmin = cluster.rights.has('admin');
   const [name, setName] = useState('');
-  const [place, setPlace] = useState(isAdmin ? info?.me ?? '' : inSwarm);
+  // This node is '', because its ID changes when the deployment creates a swarm.
+  const [place, setPlace] = useState(isAdmin ? '' : inSwarm);
   const projects = useProjects().value;
   const isValid = validName.test(name);
   // This page's own deployment lists the project too, even if it fails.
   const isTaken = projects?.some(({ Name }) => Name === name) && !operations.value.has(name);
-  const target = { Name: projects && isValid && !isTaken ? name : '', NodeID: place === inSwarm || place === info?.me ? '' : place };
+  const target = { Name: projects && isValid && !isTaken ? name : '', NodeID: place === inSwarm ? '' : place };
   const nameAfter = ([file]: readonly SourceFile[]) => {
     const [, base = ''] = /^(.*)\.ya?ml$/.exec(file?.Name.toLowerCase() ?? '') ?? [];
     if (validName.test(base) && !base.includes('compose')) setName((before) => before || base);
@@ -50,7 +51,7 @@ function FromFiles() {
     if (place === inSwarm) saveDraft(name, draft);
     if (/^#\/(new|stacks$)/.test(location.hash)) navigate(hrefOf('projects', name));
   };
-  const places = [...cluster.nodes.value.filter(isResponding).map((node) => [node.id, node.name] as const), [inSwarm, msg('swarm')] as const];
+  const places = [...cluster.nodes.value.filter(isResponding).map((node) => [cluster.isLocal(node.id) ? '' : node.id, node.name] as const), [inSwarm, msg('swarm')] as const];
   return (
     <>
       <Progress name={name} />

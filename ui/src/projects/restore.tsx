@@ -51,7 +51,7 @@ const pathOf = (name: string): string => `/panal/backups/projects/${encodeURICom
 function RestoreForm({ name, backup, close }: { name: string; backup?: Backup; close: () => void }) {
   const { engine } = useViewState().cluster;
   const send = (query = '') => engine.post<Restore>(`${pathOf(name)}/${backup ? 'restore' : 'undo'}${query}`, backup ? { ID: backup.ID } : {});
-  const plan = useLoad('plan', () => send('?dry-run=1'), { ignoresEvents: true });
+  const plan = useLoad('plan', () => send('?dry-run=1'), { isOnce: true });
   const title = backup ? msg('go', { name }) : msg('undo');
   const { Items = [], Release = [], Notes = [] } = plan.value ?? {};
   return (

@@ -37,13 +37,13 @@ interface Revision {
 
 function useDiff(Name: string, From: number, To: number) {
   const { engine } = useViewState().cluster;
-  return useLoad(`${From} ${To}`, async (signal) => (await callOrThrow<{ Plan?: PlanEntry[] }>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? [], { ignoresEvents: true });
+  return useLoad(`${From} ${To}`, async (signal) => (await callOrThrow<{ Plan?: PlanEntry[] }>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? [], { isOnce: true });
 }
 
 function Rollback({ name, revision, latest, close }: { name: string; revision: number; latest: number; close: () => void }) {
   const { engine } = useViewState().cluster;
   const diff = useDiff(name, latest, revision);
-  const check = useLoad('check', () => engine.post<{ Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&dry-run=1`)), { ignoresEvents: true });
+  const check = useLoad('check', () => engine.post<{ Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&dry-run=1`)), { isOnce: true });
   return (
     <ConfirmForm
       title={msg('back', { n: revision })} effects={[msg(diff.value?.length === 0 ? 'same' : 'volumes')]} warnings={check.error ? [check.error] : check.value?.Warnings ?? []}

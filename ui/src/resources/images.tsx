@@ -178,7 +178,7 @@ const listNames = (names: readonly string[], max = maxListed): string => [...nam
 
 function PruneForm({ title, close, onFreed }: { title: string; close: () => void; onFreed: (bytes: number) => void }) {
   const { cluster } = useViewState();
-  const previews = useEachNode<PrunePreview>(`/panal/image-prune-preview?${allUnused}`, { ignoresEvents: true });
+  const previews = useEachNode<PrunePreview>(`/panal/image-prune-preview?${allUnused}`, { isOnce: true });
   const found = previews.flatMap(({ node, value }) => (value?.Images.length ? [{ node, ...value }] : []));
   const isComplete = !previews.some(isPending);
   const n = found.reduce((sum, { Images: images }) => sum + images.length, 0);

@@ -20,12 +20,14 @@ export interface Refresh {
   pollMs?: number;
   /** For a costly request, which the cluster's events do not repeat. */
   ignoresEvents?: boolean;
+  /** For the preview of an action, which that action must not repeat. */
+  isOnce?: boolean;
 }
 
 const eventDelayMs = 2000;
 
 /** Calls `read` now and whenever its result may be outdated, one call at a time. Returns a function that stops it. */
-function keepCurrent(cluster: Cluster, read: (stopped: AbortSignal) => Promise<void>, { pollMs = 0, ignoresEvents = false }: Refresh): () => void {
+function keepCurrent(cluster: Cluster, read: (stopped: AbortSignal) => Promise<void>, { pollMs = 0, ignoresEvents = false, isOnce = false }: Refresh): () => void {
   const controller = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
   let dueAt = Infinity;
@@ -45,9 +47,10 @@ function keepCurrent(cluster: Cluster, read: (stopped: AbortSignal) => Promise<v
     isReading = false;
     readWithin(pollMs || Infinity);
   };
-  // A subscription also runs at once, which starts the first read.
-  const subscriptions = [changes.subscribe(() => readWithin(0)), visible.subscribe(arm)];
-  if (!ignoresEvents) subscriptions.push(cluster.events.subscribe(() => readWithin(eventDelayMs)));
+  readWithin(0);
+  const subscriptions = [visible.subscribe(arm)];
+  if (!isOnce) subscriptions.push(changes.subscribe(() => readWithin(0)));
+  if (!isOnce && !ignoresEvents) subscriptions.push(cluster.events.subscribe(() => readWithin(eventDelayMs)));
   return () => {
     controller.abort();
     clearTimeout(timer);
