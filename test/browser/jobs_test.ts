@@ -326,11 +326,11 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await link(page, 'Nodes');
     await click(page, 'Add a node');
     await page.locator('.detail').getByText('panal node add USER@HOST').waitFor();
-    if (!isSwarm) return; // Opening a private swarm needs SSH or the machine's address.
+    const added = isSwarm ? 'node3' : 'node2';
     const join = await server.on('node1', await page.locator('.detail code', { hasText: 'join-token worker' }).innerText());
     lab(name, 'add', '--alone');
-    await server.on('node3', /\w+ swarm join .*/.exec(join)?.[0] ?? '');
-    await page.locator('.node .head', { hasText: 'node3' }).waitFor();
+    await server.on(added, /\w+ swarm join .*/.exec(join)?.[0] ?? '');
+    await page.locator('.node .head', { hasText: added }).waitFor();
   });
 
   step('add users, each of whom sees only what the role may use', async (page) => {

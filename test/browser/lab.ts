@@ -51,7 +51,7 @@ function codeOf(ui: ChildProcess): Promise<{ url: string; code: string; viewers:
 
 /**
  * `managers` and `workers` size the cluster on the Nodes page. Tests run concurrently, so each needs its own names for
- * that cluster's lab and for the lab in the Lab tab.
+ * that cluster's lab and for the lab on the Lab page.
  */
 export async function startUi(managers = 1, workers = 0, [engine, uiLab] = [engineLab, uiLabName]): Promise<Opened> {
   for (const name of [engine, uiLab]) lab(name, 'down');

@@ -9,7 +9,7 @@ export type ForwardedPorts = ReadonlyMap<number, number>;
 /** Every lab uses these subnets for its built-in sites. */
 export const isLabAddress = (address: string): boolean => ['10.88.0.', '203.0.113.'].some((prefix) => address.startsWith(prefix));
 
-/** With `isShown`, the ports are forwarded only if the lab is also the cluster in the Cluster tab. */
+/** With `isShown`, the ports are forwarded only if the lab is also the cluster on the Nodes page. */
 export function useForwardedPorts(ports: readonly number[], isShown = false): ForwardedPorts {
   const [open, setOpen] = useState<ForwardedPorts>(new Map());
   useEffect(() => {

@@ -1,4 +1,4 @@
-// The Lab tab. It shows the start screen, the progress of starting or stopping, or the running lab.
+// The Lab page. It shows the start screen, the progress of starting or stopping, or the running lab.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { Command } from '../components/command';
 import { Workbench } from './workbench';

@@ -36,7 +36,7 @@ const msg = defineMessages({
   name: ['Project name', 'Nombre del proyecto'],
   optional: ['optional', 'opcional'],
   format: ['Add #BRANCH:DIRECTORY to select a branch and a directory. With apps/*, each matching directory becomes a project.', 'Agrega #RAMA:DIRECTORIO para elegir una rama y un directorio. Con apps/*, cada directorio que coincida será un proyecto.'],
-  effect: ['Panal deploys the repository now and after each push, and undoes a deployment that fails. Whoever can push to it can run anything on your servers.', 'Panal despliega el repositorio ahora y tras cada push, y deshace un despliegue que falle. Quien pueda hacer push puede ejecutar cualquier cosa en tus servidores.'],
+  effect: ['Panal deploys the repository now and after each push, and undoes a deployment that fails. Anyone who can push to it can run anything on your servers.', 'Panal despliega el repositorio ahora y tras cada push, y deshace un despliegue que falle. Quien pueda hacer push puede ejecutar cualquier cosa en tus servidores.'],
   createsSwarm: ['This server becomes a private swarm, which opens no port. Its containers keep running.', 'Este servidor pasa a ser un swarm privado, que no abre ningún puerto. Sus contenedores siguen en ejecución.'],
   addKey: ['Add this deploy key to the repository, and try again:', 'Agrega esta clave de despliegue al repositorio, y vuelve a intentarlo:'],
   go: ['Follow and deploy', 'Seguir y desplegar'],

@@ -80,7 +80,7 @@ export function Progress({ name }: { name: string }) {
   return operation ? <Steps operation={operation} close={() => setOperation(name, null)} /> : null;
 }
 
-/** The last deployment, whoever has started it, unless it has succeeded or `Progress` shows it. */
+/** The last deployment by any client, unless it has succeeded or `Progress` shows it. */
 export function LastDeployment({ name, last }: { name: string; last: Deployment | undefined }) {
   const isShown = last?.Result !== undefined && !['succeeded', 'superseded'].includes(last.Result) && !operations.value.has(name);
   const { value } = useResource<Deployment>(isShown && stackPath(name, `deployments/${last.ID}`), { pollMs: last?.Result === 'open' ? 2000 : 0 });
