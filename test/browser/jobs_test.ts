@@ -129,7 +129,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await page.getByText('No projects yet.').waitFor();
     assert.equal(new URL(page.url()).hash, '#/');
     await link(page, 'Account of admin');
-    await Promise.all([page.waitForEvent('load'), click(page, 'Sign out')]);
+    await click(page, 'Sign out');
     await signIn(page, 'admin', 'not the password');
     await page.getByRole('alert').getByText('is incorrect').waitFor();
     await signIn(page, 'admin', password);
@@ -419,7 +419,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await factor.getByLabel('Code from the app').fill(totp(secret, 0));
       await click(page, 'Turn on');
       await page.getByRole('button', { name: 'Turn off' }).waitFor();
-      await Promise.all([page.waitForEvent('load'), click(page, 'Sign out')]);
+      await click(page, 'Sign out');
       await signIn(page, 'admin', newPassword);
       await page.getByLabel('Code').fill(totp(secret, 1));
       await page.keyboard.press('Enter');

@@ -41,11 +41,9 @@ export const signIn = (User: string, Password: string, Code: string): Promise<vo
 export const acceptInvitation = (Invitation: string, Password: string): Promise<void> => obtainToken('/accept', { Invitation, Password });
 export const changePassword = (Password: string, NewPassword: string): Promise<void> => obtainToken('/password', { Password, NewPassword });
 
-/** The reload discards what the page holds of this user, such as unsaved files. */
 export async function signOut(): Promise<void> {
   await sessions.del('');
   forgetToken(token.peek());
-  location.reload();
 }
 
 /** Runs a form's request once at a time, and keeps its outcome. */

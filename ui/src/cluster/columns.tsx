@@ -149,7 +149,7 @@ export function Columns() {
     <section class={`columns ${view.isFiltered.value ? 'is-filtered' : ''}`} aria-label={msg('title')}>
       <div class="tools">
         <h2>{msg('title')} <span class="muted">{nodes.length}</span></h2>
-        {view.cluster.info.value?.swarm === 'manager' && view.cluster.rights.has('admin') && (
+        {view.cluster.info.value?.swarm !== 'worker' && view.cluster.rights.has('admin') && (
           <button type="button" class="quiet" data-key="join" onClick={(event) => view.open({ kind: 'join' }, event)}>{msg('join')}</button>
         )}
         <PendingTasks />

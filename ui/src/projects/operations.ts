@@ -1,6 +1,7 @@
 // The deployments and rollbacks that this tab has started. They go on while the user looks at other pages.
 import { signal } from '@preact/signals';
 import { ApiClient, ApiError, messageOf } from '../api/client';
+import { token } from '../api/session';
 import { refreshAfter } from '../state/use_resource';
 import { type Deployment, type Edit, type EditResult, type Target, call, stackPath } from './project_api';
 
@@ -22,8 +23,9 @@ const followDelayMs = 500;
 /** A deployment outlasts a restart of the daemon and a change of leader. */
 const maxFollowFailures = 60;
 
-/** By the project's name. */
+/** By the project's name. The next user of this tab must not see them. */
 export const operations = signal<ReadonlyMap<string, Operation>>(new Map());
+token.subscribe(() => { operations.value = new Map(); });
 
 export function setOperation(name: string, operation: Operation | null): void {
   const all = new Map(operations.value);

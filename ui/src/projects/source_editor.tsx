@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../api/client';
+import { token } from '../api/session';
 import { Command } from '../components/command';
 import { LoginCheckbox, loginFlag } from '../components/login';
 import { useViewState } from '../state/view_state';
@@ -33,8 +34,9 @@ const msg = defineMessages({
 
 const debounceMs = 500;
 
-/** By the project's name, with '' for a new one. They may hold passwords, so they stay in memory. */
+/** By the project's name, with '' for a new one. They may hold passwords, so they stay in memory, and end with the login. */
 const drafts = signal<ReadonlyMap<string, Draft>>(new Map());
+token.subscribe(() => { drafts.value = new Map(); });
 
 export function saveDraft(key: string, draft: Draft | null): void {
   const all = new Map(drafts.value);
