@@ -7,7 +7,7 @@ import type { Page } from 'playwright-core';
 import { serveProxy } from '../../ui/mock/proxy';
 import type { Served } from './browser';
 
-const panal = `${process.env['PANAL_BIN'] ?? `${process.cwd()}/build/bin`}/panal`;
+export const panal = `${process.env['PANAL_BIN'] ?? `${process.cwd()}/build/bin`}/panal`;
 export const engineLab = 'browser-engine';
 /** The lab that the web UI itself starts and removes. */
 export const uiLabName = 'browser-page';
@@ -50,8 +50,8 @@ function codeOf(ui: ChildProcess): Promise<{ url: string; code: string; viewers:
 }
 
 /**
- * `managers` and `workers` size the cluster in the Cluster tab. Tests run concurrently, so each needs its own names for
- * that cluster's lab and for the lab in the Lab tab.
+ * `managers` and `workers` size the cluster on the Nodes page. Tests run concurrently, so each needs its own names for
+ * that cluster's lab and for the lab on the Lab page.
  */
 export async function startUi(managers = 1, workers = 0, [engine, uiLab] = [engineLab, uiLabName]): Promise<Opened> {
   for (const name of [engine, uiLab]) lab(name, 'down');
