@@ -28,6 +28,8 @@ struct SourceText {
   bool is_read_only = false;
 
   std::string content() const { return text + base64_decode(base64).value_or(""); }
+  // A browser cannot read a file's mode, so this decides whether a new file is executable.
+  bool is_script() const { return content().starts_with("#!"); }
 };
 
 // A home gets it too, so its keys are frozen.

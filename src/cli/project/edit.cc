@@ -89,7 +89,7 @@ class EditDeployer {
     for (const SourceText& file : request_.edit.files) {
       const std::string path = checkout_.root + "/" + file.name;
       TRYV(make_dirs(compose::parent_dir(path), 0755));
-      TRYV(write_file(path, file.content(), 0644));
+      TRYV(write_file(path, file.content(), file.is_script() ? 0755 : 0644));
     }
     project_.checkout = &checkout_;
     compose::LoadOptions& load = project_.load;

@@ -83,6 +83,8 @@ class BrowserTest(ProjectCase):
         self.assertEqual([home.read(name) for name in (".env", "conf/text", "data/orders")], ["NAME=two", "one", "42"])
         self.assertIn("is not the version that you have edited", admin.check("deploy", Files=[{**source[".env"], "Text": "NAME=three"}])["Questions"][0])
         self.assertIn("hostname", json.dumps(admin.check("diff", From=1, To=2)))
+        self.assertEqual(admin.deploy(Files=[{"Name": "conf/start.sh", "Text": "#!/bin/sh\necho executable"}]), "succeeded")
+        self.assertEqual(worker.exec("shop-web-1", "/conf/start.sh").line, "executable")
 
     def test_both_kinds_of_service_stop_start_and_go(self):
         admin = self.browser("owner", "--role", "admin")
