@@ -38,6 +38,11 @@ const shopFile = `services:
 volumes: {orders: {}}
 `;
 
+const receiver = `
+require('node:http').createServer((_, response) => response.end()).listen(8099, '127.0.0.1');
+process.stdin.on('end', () => process.exit()).resume();
+`;
+
 const link = (page: Page, name: string) => page.getByRole('link', { name, exact: true }).first().click();
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).first().click();
 const openTab = (page: Page, name: string) => page.locator('.page-tabs').getByRole('link', { name }).click();
@@ -432,13 +437,15 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await openProject(page, 'shop', 'Services');
     await click(page, 'Check images');
     await page.locator('.confirm-form li', { hasText: /web saludos:1 (not from a registry|unknown)/ }).waitFor();
+    server.spawn(process.execPath, '-e', receiver);
+    await server.on('node1', "curl -s --noproxy '*' --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:8099/");
     await goTo(page, '#/settings/alerts');
     await click(page, 'Add a channel');
-    await page.getByLabel('URL').fill('http://127.0.0.1:1/hook');
+    await page.getByLabel('URL').fill('http://127.0.0.1:8099/hook');
     await confirm(page);
-    await click(page, 'Send a test');
-    await click(page, 'Send');
-    await page.getByRole('alert').getByText(/refused/).waitFor();
+    await click(page, 'Remove http://127.0.0.1:8099');
+    await confirm(page);
+    await row(page, '127.0.0.1').waitFor({ state: 'detached' });
   });
 
   step('a project follows Git, and is read-only', async (page) => {
