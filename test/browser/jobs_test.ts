@@ -161,7 +161,8 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await openTab(page, 'Terminal');
     const screen = page.locator('.xterm-rows');
     await waitUntil('a prompt', () => screen.innerText(), (text) => /[#$]/.test(text), timeoutMs);
-    await page.keyboard.type('echo "$TITLE is up"; echo "order (42) was lost" > /proc/1/fd/1\n');
+    await page.keyboard.insertText('echo "$TITLE is up"; ');  // as an on-screen keyboard does
+    await page.keyboard.type('echo "order (42) was lost" > /proc/1/fd/1\n');
     await waitUntil('it answers', () => screen.innerText(), (text) => /diary\sis\sup/.test(text), timeoutMs);
   });
 

@@ -48,6 +48,8 @@ class CleanupTest(EngineCase):
                 continue  # it clears these up once a minute
             if first.is_dir(follow_symlinks=False):
                 for second in os.scandir(first.path):
+                    if first.name == "history" and second.name.endswith((".events", ".minutes")):
+                        continue  # one file a day, for all containers
                     yield second.path
                     if second.is_dir(follow_symlinks=False):
                         for third in os.scandir(second.path):

@@ -36,7 +36,8 @@ Result<> add_edited_file(const HomeSurvey& survey, const SourceText& file, Uploa
   if (!found.empty() && !is_regular_version(found))
     return fail(Code::kConflict,
                 file.name + " is not a regular file on the node, so an edit cannot replace it");
-  const compose::FileKind new_kind = file.is_script() ? compose::FileKind::kExecutable : compose::FileKind::kRegular;
+  const compose::FileKind new_kind =
+      file.is_script() ? compose::FileKind::kExecutable : compose::FileKind::kRegular;
   const compose::FileKind kind = found.empty() ? new_kind : compose::kind_of(found);
   const std::string content = file.content(), digest = sha256_hex(content);
   upload.versions[clean_path(upload.subdirectory + "/" + file.name)] = static_cast<char>(kind) + digest;
@@ -156,7 +157,9 @@ std::vector<std::string> find_edit_conflicts(const HomeSurvey& survey, const Pro
     const std::string path = survey.directory + "/" + file.name;
     if (const DiskFile found = read_disk_file(path);
         !found.version.empty() && found.version != file.version && found.content != file.content())
-      questions.push_back(path + (file.version.empty() ? " exists already, and is replaced." : " is not the version that you have edited, and is replaced."));
+      questions.push_back(path + (file.version.empty()
+                                      ? " exists already, and is replaced."
+                                      : " is not the version that you have edited, and is replaced."));
   }
   return questions;
 }

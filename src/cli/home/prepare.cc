@@ -306,7 +306,8 @@ class Preparer {
       if (entry.is_changed())
         out_.file_changes.push_back((entry.on_disk.empty() ? "delete " : "write ") + path);
       if (entry.saves_copy && !survey_.ledger.files.empty())
-        out_.warnings.push_back(path + " was changed on the node; the deployment keeps that version as " +
+        out_.warnings.push_back(path + (survey_.ledger.files.contains(path) ? " was changed" : " exists") +
+                                " on the node; the deployment keeps that version as " +
                                 store_.name_saved_copy(path, entry.found));
       else if (entry.saves_copy)
         out_.file_changes.back() +=

@@ -20,7 +20,7 @@ const msg = defineMessages({
   asking: ['Confirm to continue', 'Confirma para continuar'],
   interrupted: ['The connection was lost', 'Se perdió la conexión'],
   mayGoOn: ['The deployment may still be in progress.', 'Puede que el despliegue siga en curso.'],
-  restored: ['The project runs as it did before.', 'El proyecto funciona como antes.'],
+  restored: ['Everything is as it was before the deployment.', 'Todo está como antes del despliegue.'],
   lastLines: ['Last lines of the output', 'Últimas líneas de la salida'],
   agree: ['Continue', 'Continuar'],
   cancel: ['Cancel', 'Cancelar'],

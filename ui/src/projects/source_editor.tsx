@@ -13,7 +13,7 @@ import { type Draft, defaultFileName, editOf, emptyDraft, filesOf, mentionedVari
 import { Files, type Position } from './files';
 import { deploy, deployWithCredentials, isBusy } from './operations';
 import { Plan } from './plan';
-import { type Edit, type EditResult, type Source, type SourceFile, type Target, call } from './project_api';
+import { type Edit, type EditResult, InterruptedError, type Source, type SourceFile, type Target, call } from './project_api';
 
 const msg = defineMessages({
   begin: ['Paste a Compose file, or drop it here with its other files. You can review the changes before you deploy.', 'Pega un archivo Compose, o suéltalo aquí con sus otros archivos. Podrás revisar los cambios antes de desplegar.'],
@@ -33,10 +33,13 @@ const msg = defineMessages({
 });
 
 const debounceMs = 500;
+const retryMs = 3000;
 
 /** By the project's name, with '' for a new one. They may hold passwords, so they stay in memory, and end with the login. */
 const drafts = signal<ReadonlyMap<string, Draft>>(new Map());
 token.subscribe(() => { drafts.value = new Map(); });
+
+export const hasDraft = (key: string): boolean => Boolean(drafts.value.get(key)?.files.length);
 
 export function saveDraft(key: string, draft: Draft | null): void {
   const all = new Map(drafts.value);
@@ -54,10 +57,14 @@ function usePreview(target: Target, edit: Edit, isEnabled: boolean): { preview: 
     if (!request) return setLatest((before) => ({ ...before, request }));
     const controller = new AbortController();
     const load = async () => {
-      const preview = await call<EditResult>(engine, target, 'preview', edit, { signal: controller.signal }).catch((error: unknown) => ({ Error: messageOf(error) }));
+      const preview = await call<EditResult>(engine, target, 'preview', edit, { signal: controller.signal }).catch((error: unknown) => {
+        // fetch() reports a failure of the network as a TypeError.
+        if (!controller.signal.aborted && (error instanceof TypeError || error instanceof InterruptedError)) timer = setTimeout(() => void load(), retryMs);
+        return { Error: messageOf(error) };
+      });
       if (!controller.signal.aborted) setLatest({ request, preview });
     };
-    const timer = setTimeout(() => void load(), debounceMs);
+    let timer = setTimeout(() => void load(), debounceMs);
     return () => {
       controller.abort();
       clearTimeout(timer);

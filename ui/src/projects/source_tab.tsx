@@ -6,14 +6,15 @@ import { defineMessages } from '../text/messages';
 import { Files } from './files';
 import { Item } from './plan';
 import { type ProjectSummary, type Source, callOrThrow } from './project_api';
-import { SourceEditor, saveDraft } from './source_editor';
+import { SourceEditor, hasDraft, saveDraft } from './source_editor';
 
 const msg = defineMessages({
   exported: ['A stack keeps no file, so this one was generated from the running services. To change the tag of an image, also remove its digest.', 'Un stack no guarda su archivo, así que este se generó a partir de los servicios en ejecución. Para cambiar la etiqueta de una imagen, quita también su digest.'],
+  kept: ['This is the text that you have entered here. A stack keeps no file, so save your own copy.', 'Este es el texto que has escrito aquí. Un stack no guarda su archivo, así que guarda tu propia copia.'],
   incomplete: ['A stack file cannot express these settings, so deploying it will change them:', 'Un archivo de stack no puede expresar estos ajustes, así que cambiarán al desplegarlo:'],
   directory: ['The files are in {directory} on {node}.', 'Los archivos están en {directory} en {node}.'],
   git: ['This project follows Git. To change it, push to its repository.', 'Este proyecto sigue a Git. Para cambiarlo, haz push a su repositorio.'],
-  plain: ['To edit this project here, adopt it first.', 'Para editar este proyecto aquí, adóptalo primero.'],
+  plain: ['To edit this project here, adopt it first. If files are missing, as after a deployment by Portainer, copy them to these paths on its node.', 'Para editar este proyecto aquí, adóptalo primero. Si faltan archivos, como tras un despliegue de Portainer, cópialos a estas rutas de su nodo.'],
 });
 
 const ignore = () => undefined;
@@ -27,7 +28,7 @@ export function SourceTab({ project }: { project: ProjectSummary }) {
   if (!source) return <LoadState of={loaded} />;
   const notes = (
     <>
-      {source.Exported && <p class="muted">{msg('exported')}</p>}
+      {source.Exported && <p class="muted">{msg(hasDraft(Name) ? 'kept' : 'exported')}</p>}
       {source.Directory && <p class="muted small">{msg('directory', { directory: source.Directory, node: Node })}</p>}
       {source.Warnings?.map((text) => <p key={text} class="bad">{text}</p>)}
       {Boolean(source.Plan?.length) && (

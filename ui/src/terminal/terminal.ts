@@ -44,6 +44,13 @@ export function open(container: HTMLElement, { theme, font, label, connect, onEn
     if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ rows: terminal.rows, cols: terminal.cols }));
   };
   terminal.onData(send);
+  // In the mode for screen readers, xterm.js ignores text without a key, which on-screen keyboards send.
+  let isKeyDown = false;
+  terminal.textarea?.addEventListener('keydown', () => { isKeyDown = true; }, true);
+  terminal.textarea?.addEventListener('keyup', () => { isKeyDown = false; }, true);
+  terminal.textarea?.addEventListener('input', (event) => {
+    if (event instanceof InputEvent && event.inputType === 'insertText' && event.data && !isKeyDown) send(event.data);
+  });
   terminal.onResize(sendSize);
   const observer = new ResizeObserver(() => fit.fit());
   observer.observe(container);
