@@ -81,6 +81,11 @@ try {
   await page.goto(server.url);
   await acceptInvitation(page);
   await (await page.context().newCDPSession(page)).send('Network.setCacheDisabled', { cacheDisabled: true });
+  const samples = [];
+  for (let i = 0; i < loads; i += 1) samples.push(await load(page, server.origin));
+  report('Files of the first page', samples.map(({ bytes }) => bytes / 1000), ' kB', 150);
+  report('Time until it is usable', samples.map(({ ms }) => ms / 1000), ' s', 1);
+
   const pid = daemon();
   const costs: number[] = [];
   for (let round = 0; round < rounds; round += 1) {
@@ -89,10 +94,6 @@ try {
     await load(page, server.origin);
     costs.push(await cpuPercent(pid) - without);
   }
-  const samples = [];
-  for (let i = 0; i < loads; i += 1) samples.push(await load(page, server.origin));
-  report('Files of the first page', samples.map(({ bytes }) => bytes / 1000), ' kB', 150);
-  report('Time until it is usable', samples.map(({ ms }) => ms / 1000), ' s', 1);
   report("An open tab's share of a manager's core", costs, '%', 1);
 } finally {
   await browser.close();
