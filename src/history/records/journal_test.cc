@@ -46,7 +46,8 @@ struct JournalFixture {
       std::vector<UsageReading> readings;
       readings.reserve(workloads.size());
       for (const Workload& workload : workloads)
-        readings.push_back({workload.key(), workload.key(), {loop.uptime / 2.0s, memory_kib * 1024}});
+        readings.push_back(
+            {workload.key(), workload.key(), {static_cast<double>(loop.uptime / 2s), memory_kib * 1024}});
       journal->record(readings);
       if (loop.uptime % 20min == 0s) write_batch();
     }
