@@ -11,7 +11,7 @@ import { shellQuote } from '../text/shell_quote';
 
 const msg = defineMessages({
   title: ['Channels', 'Canales'],
-  none: ['Nobody is told about problems yet. Add a channel, such as ntfy, Slack, Discord, Telegram or mail.', 'Todavía no se avisa a nadie de los problemas. Agrega un canal, como ntfy, Slack, Discord, Telegram o correo.'],
+  none: ['Panal sends no alerts yet. Add a channel, such as ntfy, Slack, Discord, Telegram or mail.', 'Panal todavía no envía alertas. Agrega un canal, como ntfy, Slack, Discord, Telegram o correo.'],
   url: ['URL', 'URL'],
   format: ['Format', 'Formato'],
   to: ['Recipient', 'Destinatario'],
