@@ -86,10 +86,9 @@ struct ClusterVolumes {
 // The node's HTTP ingress. It creates no file and starts no process before the first route.
 struct HttpIngressServices {
   // `secrets_dir` is on a memory-backed file system.
-  HttpIngressServices(AsioLoop& loop, Database& db, ContainerRules& rules, Containers& containers,
-                      const Images& images, Networks& networks, Executor& executor,
-                      const std::string& secrets_dir)
-      : host(loop, rules),
+  HttpIngressServices(AsioLoop& loop, Database& db, Containers& containers, const Images& images,
+                      Networks& networks, Executor& executor, const std::string& secrets_dir)
+      : host(loop),
         certificates(db),
         node({loop, containers, images, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
     executor.ingress = &node;

@@ -419,8 +419,7 @@ Result<> run(DaemonOptions options) {
                          devices, storage.plugins, describe_node(info), secrets_dir, ids});
   ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
                                  program_dir + "/panal-unpack", ids);
-  HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, images, networks, executor,
-                              secrets_dir);
+  HttpIngressServices ingress(loop, *db, containers, images, networks, executor, secrets_dir);
   FactServices facts(loop, containers, ingress.node, executor);
   AddressServices address(loop, kernel.host_firewall(), transport, containers, facts, executor, options);
   SwarmNode swarm(

@@ -67,22 +67,17 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
   std::set<std::string> removed;
   if (known) removed = endpoints_of(**programmed);
   for (const auto& address : endpoints_of(table)) removed.erase(address);
-  auto work = [=]() -> Result<GenerationChange> {
+  auto work = [=]() -> Result<> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(const uint32_t before, nft::generation());
     // The table is created if this is the first update, or if the update fails, because a process in the
     // container may have deleted the table.
     if (!known || !program_vips(table, TableState::kUsed)) TRYV(recreate_vips(table));
     (void)nft::purge_conntrack(removed);  // purge_conntrack_later() repeats this below.
-    TRY(const uint32_t after, nft::generation());
-    return GenerationChange{before, after};
+    return {};
   };
-  CO_TRY(const GenerationChange generations, co_await blocking(loop_, work));
+  CO_TRYV(co_await blocking(loop_, work));
   // forget() may have been called meanwhile.
-  if (vips_.contains(ns_path)) {
-    rules_.try_emplace(ns_path, NamespaceRules{.dns = {}, .generation = generations.before});
-    record_own_change(ns_path, generations);
-  }
+  if (vips_.contains(ns_path)) rules_.try_emplace(ns_path);
   *programmed = std::move(table);
   if (!removed.empty()) scope_.spawn(nft::purge_conntrack_later(loop_, ns_path, removed));
   co_return Result<>{};
@@ -110,29 +105,8 @@ Task<Result<uint64_t>> ContainerRules::count_requests(std::string ns_path) {
   };
   CO_TRY(const std::optional<uint64_t> known, co_await blocking(loop_, read));
   if (known) co_return *known;
-  CO_TRYV(co_await change(ns_path, run_nft(loop_, ns_path, nft::request_counter_table())));
+  CO_TRYV(co_await run_nft(loop_, ns_path, nft::request_counter_table()));
   co_return 0;
-}
-
-Task<Result<>> ContainerRules::change(std::string ns_path, Task<Result<>> work) {
-  auto lock = co_await mutex_.lock(loop_);
-  const auto generation = [ns_path]() -> Result<uint32_t> {
-    TRY(auto ns, NamespaceGuard::enter(ns_path));
-    return nft::generation();
-  };
-  CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
-  CO_TRYV(co_await std::move(work));
-  CO_TRY(const uint32_t after, co_await blocking(loop_, generation));
-  record_own_change(ns_path, {before, after});
-  co_return Result<>{};
-}
-
-// Advances the namespace's known generation past a change by this daemon. If another program had changed the
-// ruleset before, the old generation stays, so that repair() still runs.
-void ContainerRules::record_own_change(const std::string& ns_path, GenerationChange generations) {
-  const auto rules = rules_.find(ns_path);
-  if (rules != rules_.end() && rules->second.generation == generations.before)
-    rules->second.generation = generations.after;
 }
 
 Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_path) {
@@ -143,10 +117,8 @@ Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_pa
   co_return co_await blocking(loop_, work);
 }
 
-void ContainerRules::track_dns_redirect(const std::string& ns_path, DnsRedirect redirect,
-                                        uint32_t generation) {
-  // The redirect is added without the mutex, so that a container's start does not wait for other namespaces.
-  rules_[ns_path] = {redirect, generation, /*has_uncertain_generation=*/vips_.contains(ns_path)};
+void ContainerRules::track_dns_redirect(const std::string& ns_path, DnsRedirect redirect) {
+  rules_[ns_path] = {.dns = redirect};
 }
 
 void ContainerRules::forget(const std::string& ns_path) {
@@ -161,33 +133,50 @@ std::vector<std::string> ContainerRules::namespaces() const {
   return out;
 }
 
+// Returns whether it had to restore anything.
+static Result<bool> restore_missing_rules(DnsRedirect dns, const std::optional<VipTable>& vips) {
+  bool restored = false;
+  if (dns.udp_port != 0 && !nft::has_rules({Family::kIp, nft::kDnsTable})) {
+    TRYV(nft::redirect_dns(dns.udp_port, dns.tcp_port));
+    restored = true;
+  }
+  if (vips && !nft::has_rules({Family::kIp, nft::kVipTable})) {
+    nft::remove_vip_table();
+    TRYV(recreate_vips(*vips));
+    restored = true;
+  }
+  return restored;
+}
+
 Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
   auto lock = co_await mutex_.lock(loop_);
   const auto known = rules_.find(ns_path);
   if (known == rules_.end()) co_return false;
-  const bool was_uncertain = std::exchange(known->second.has_uncertain_generation, false);
   const auto vips = vips_.find(ns_path);
-  auto work = [ns_path, before = known->second,
-               table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<uint32_t> {
+  struct Inspection {
+    uint32_t generation = 0;  // From before the inspection, so that any later change causes another one.
+    bool restored = false;
+  };
+  auto work = [ns_path, rules = known->second,
+               table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<Inspection> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
     TRY(const uint32_t generation, nft::generation());
-    if (generation == before.generation) return generation;
-    if (before.dns.udp_port != 0) TRYV(nft::redirect_dns(before.dns.udp_port, before.dns.tcp_port));
-    if (table) TRYV(recreate_vips(*table));
-    return nft::generation();
+    if (generation == rules.inspected_generation) return Inspection{generation};
+    TRY(const bool restored, restore_missing_rules(rules.dns, table));
+    return Inspection{generation, restored};
   };
-  const auto generation = co_await blocking(loop_, work);
+  const auto inspection = co_await blocking(loop_, work);
 
   const auto current = rules_.find(ns_path);
   if (current == rules_.end()) co_return false;  // The container was removed meanwhile.
   // The namespace is gone, so there is nothing left to repair.
-  if (!generation && !exists(ns_path)) {
+  if (!inspection && !exists(ns_path)) {
     rules_.erase(current);
     co_return false;
   }
-  if (!generation) co_return fail(generation.error());
-  const bool has_changed = std::exchange(current->second.generation, *generation) != *generation;
-  co_return has_changed && !was_uncertain && !current->second.has_uncertain_generation;
+  if (!inspection) co_return fail(inspection.error());
+  current->second.inspected_generation = inspection->generation;
+  co_return inspection->restored;
 }
 
 }  // namespace panal

@@ -1,6 +1,6 @@
 // Owns the nftables rules inside container namespaces: the virtual IPs of services, the request counter and
-// the redirect to the DNS server. A process in the container may flush them, which repair() detects by the
-// ruleset's generation, a number that the kernel increments with each change.
+// the redirect to the DNS server. A process in the container may flush them at any moment, also while this
+// daemon changes them, so only a look at the rules shows that they are there.
 #pragma once
 #include <map>
 #include <set>
@@ -29,31 +29,24 @@ class ContainerRules {
   // Returns the addresses that refused a connection from this namespace in the last few seconds. The embedded
   // resolver omits them from DNS responses.
   Task<std::set<std::string>> refusing_addresses(std::string ns_path);
-  // Runs a change of the namespace's ruleset, which repair() then does not take for another program's.
-  Task<Result<>> change(std::string ns_path, Task<Result<>> work);
-  // Records a redirect that the caller has installed, and the ruleset's generation after that.
-  void track_dns_redirect(const std::string& ns_path, DnsRedirect redirect, uint32_t generation);
+  // Records a redirect that the caller has installed.
+  void track_dns_redirect(const std::string& ns_path, DnsRedirect redirect);
   // Call it when a namespace is created or removed, because a new one at the same path starts empty.
   void forget(const std::string& ns_path);
 
   std::vector<std::string> namespaces() const;
-  // Reloads the DNS redirect and the virtual IPs if the namespace's ruleset has changed, and returns true if
-  // it did. The next count_requests() restores a missing request counter.
+  // Reloads the DNS redirect and the virtual IPs if their rules are gone, and returns true if it
+  // did. The next count_requests() restores a missing request counter.
   Task<Result<bool>> repair(std::string ns_path);
 
  private:
   struct NamespaceRules {
     DnsRedirect dns;
-    uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
-    // Two of this daemon's changes may have overlapped, so another generation does not prove a foreign one.
-    bool has_uncertain_generation = false;
-  };
-  struct GenerationChange {
-    uint32_t before = 0;
-    uint32_t after = 0;
+    // The kernel increments a ruleset's generation with each change, so an unchanged one needs no second
+    // look.
+    uint32_t inspected_generation = 0;
   };
   Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
-  void record_own_change(const std::string& ns_path, GenerationChange generations);
 
   AsioLoop& loop_;
   Scope& scope_;

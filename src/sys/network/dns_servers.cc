@@ -12,7 +12,6 @@
 #include "sys/netlink/namespaces.h"
 #include "sys/network/dns_forwarder.h"
 #include "sys/nft/dns_rules.h"
-#include "sys/nft/ruleset_inspection.h"
 #include "sys/process/systemd.h"
 
 namespace panal {
@@ -41,7 +40,6 @@ struct DnsSockets {
 struct OpenedDnsSockets {
   std::vector<DnsSockets> sockets;
   DnsRedirect redirect;
-  uint32_t generation = 0;
 };
 
 // Returns the port of a socket of this type, or 0 if it is closed or has another type.
@@ -109,7 +107,6 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
       log::warn("failed to add the resolver's iptables rules in a container",
                 {{"error", sockets.error().message}});
   }
-  out.generation = nft::generation().value_or(0);
   return out;
 }
 
@@ -126,7 +123,7 @@ Task<Result<>> DnsServers::start(std::string ns_path, KernelNetwork::DnsHandler 
   if (supervisor_ && !held->empty()) supervisor_->remove_stored(ns.st_ino);
   auto open = [ns_path, iptables, held] { return open_dns_sockets(ns_path, iptables, *held); };
   CO_TRY(auto opened, co_await blocking(loop_, open));
-  rules_.track_dns_redirect(ns_path, opened.redirect, opened.generation);
+  rules_.track_dns_redirect(ns_path, opened.redirect);
   for (auto& sockets : opened.sockets) {
     auto listener =
         std::make_shared<Listener>(loop_, std::move(sockets.udp), std::move(sockets.tcp), handler);

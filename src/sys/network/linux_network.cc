@@ -176,7 +176,7 @@ Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vect
 
 Task<Result<>> LinuxNetwork::attach_mesh(MeshAttachPlan plan) {
   if (const std::string rules = shared_port_ruleset(plan); !rules.empty())
-    CO_TRYV(co_await container_rules_.change(plan.ns_path, run_nft(loop_, plan.ns_path, rules)));
+    CO_TRYV(co_await run_nft(loop_, plan.ns_path, rules));
   co_return co_await mesh_.attach(std::move(plan));
 }
 

@@ -87,8 +87,6 @@ class LinuxNetwork final : public KernelNetwork {
     return container_rules_.refusing_addresses(std::move(ns_path));
   }
 
-  ContainerRules& container_rules() { return container_rules_; }
-
   // ---- The routing mesh
   Task<Result<bool>> ensure_mesh(MeshTable table) override;
   Task<Result<>> set_mesh(MeshTable table) override;

@@ -85,7 +85,7 @@ Task<Result<std::string>> LinuxProxyHost::exchange(std::string path, std::string
 }
 
 Task<Result<>> LinuxProxyHost::install_filter(std::string ns_path) {
-  co_return co_await rules_.change(ns_path, run_nft(loop_, ns_path, kProxyFilter));
+  co_return co_await run_nft(loop_, ns_path, kProxyFilter);
 }
 
 Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<ProxyTarget> targets) {
@@ -99,7 +99,7 @@ Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<Proxy
                       nft::Bytes().ip4(target.address).pad().port(target.port).pad().data());
     return transaction.commit();
   };
-  co_return co_await rules_.change(ns_path, blocking(loop_, replace));
+  co_return co_await blocking(loop_, replace);
 }
 
 Task<Result<>> LinuxProxyHost::probe(std::string ns_path, ProxyTarget target, Duration timeout) {

@@ -5,13 +5,13 @@
 // targets, which are pairs of an IPv4 address and a port.
 #pragma once
 #include "io/proxy_host.h"
-#include "sys/network/container_rules.h"
+#include "sys/loop/asio_loop.h"
 
 namespace panal {
 
 class LinuxProxyHost final : public ProxyHost {
  public:
-  LinuxProxyHost(AsioLoop& loop, ContainerRules& rules) : loop_(loop), rules_(rules) {}
+  explicit LinuxProxyHost(AsioLoop& loop) : loop_(loop) {}
 
   std::string find_haproxy() override;
   Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) override;
@@ -22,7 +22,6 @@ class LinuxProxyHost final : public ProxyHost {
 
  private:
   AsioLoop& loop_;
-  ContainerRules& rules_;
 };
 
 }  // namespace panal

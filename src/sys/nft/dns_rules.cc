@@ -130,7 +130,7 @@ class IptablesRule : public DnsRule {
 // Without `replace`, the first message fails if the table exists. With it, the table is deleted and
 // recreated.
 static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {
-  Ipv4Table table("panal-dns");
+  Ipv4Table table(kDnsTable);
   if (replace) {
     table.create(/*flags=*/0);  // This keeps the deletion from failing if the table does not exist.
     table.remove();

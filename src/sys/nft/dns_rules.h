@@ -7,6 +7,8 @@
 
 namespace panal::nft {
 
+constexpr const char* kDnsTable = "panal-dns";
+
 // Loads the rules, replacing those of an earlier daemon. They rewrite ports statelessly, so they do not
 // enable conntrack in the container's namespace.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port);

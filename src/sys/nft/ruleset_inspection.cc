@@ -55,6 +55,14 @@ std::optional<std::string> table_comment(const TableName& table) {
   return out;
 }
 
+bool has_rules(const TableName& table) {
+  bool found = false;
+  (void)dump(
+      NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, table.first, [&](const nlmsghdr*) { found = true; },
+      [&](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_RULE_TABLE, table.second.c_str()); });
+  return found;
+}
+
 Result<uint32_t> generation() {
   uint32_t out = 0;
   TRYV(query(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, Family::kAny,

@@ -223,6 +223,12 @@ Result<bool> create_vip_table() {
   return fail(wrap("failed to set up the nftables rules for service virtual IPs", done.error().error));
 }
 
+void remove_vip_table() {
+  Ipv4Table table(kVipTable);
+  table.remove();
+  (void)table.batch.commit();  // It fails if there is no such table.
+}
+
 std::set<std::string> refusing_addresses() {
   std::set<std::string> out;
   const auto keys = list_set_keys(Family::kIp, kVipTable, kRefusing);

@@ -20,6 +20,7 @@ constexpr const char *kVipServices = "svc", *kVipEndpoints = "eps", *kVipDown = 
 
 // Returns false if the table already existed.
 Result<bool> create_vip_table();
+void remove_vip_table();
 // Returns the endpoints that are being skipped, so that the embedded resolver can omit them from responses.
 std::set<std::string> refusing_addresses();
 

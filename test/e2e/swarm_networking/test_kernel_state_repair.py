@@ -43,3 +43,15 @@ class RepairTest(SwarmCase):
             self.inside(4, namespace, "nft", "flush", "ruleset").check()
             self.create(service, "--network", "backend")
             until(lambda: "Saludos" in self.cluster.exec("client", "timeout", "1", "wget", "-qO-", f"http://{service}:3000/").out, "the name resolves")
+
+    def test_a_flush_during_the_repair_is_repaired_too(self):
+        self.docker("network", "create", "-d", "overlay", "inner").check()
+        self.create("target", "--network", "inner")
+        self.create("vpn", "--network", "inner", "--constraint", "node.hostname==node4", image="alpine", command=FOREVER)
+        self.cluster.wait_tasks("target", 1)
+        self.cluster.wait_tasks("vpn", 1)
+        namespace = self.cluster.containers("vpn")[0][1][:24]
+        flush_twice = "nft flush ruleset; until nft list table ip panal-dns; do :; done 2> /dev/null; nft flush ruleset"
+        for script in (flush_twice, "nft flush table ip panal-dns; nft flush table ip lb"):
+            self.inside(4, namespace, "sh", "-c", script).check()
+            until(lambda: "Saludos" in self.cluster.exec("vpn", "timeout", "1", "wget", "-qO-", "http://target:3000/").out, "the service responds")
