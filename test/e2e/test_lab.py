@@ -38,6 +38,7 @@ class LabTest(_Case):
         line = child.stdout.readline().split()
         if not line:
             self.fail(child.stderr.read())
+        until(self.processes, "the container's process has executed its command")
         with open(line[0] + "/state.json") as file:
             return child, line[0], int(line[1]), json.load(file)
 
