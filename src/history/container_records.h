@@ -3,6 +3,7 @@
 #include <set>
 
 #include "history/logs/log_files.h"
+#include "model/cluster.h"
 #include "model/container.h"
 
 namespace panal::history {
