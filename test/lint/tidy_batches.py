@@ -30,6 +30,8 @@ class BuildDirectory:
         self.flags_by_source[PLUGIN_SOURCE] = PLUGIN_FLAGS
         self.common_flags = (*self.flags_by_source["src/base/pch.cc"], "-I" + os.path.join(ROOT, "test"))
         self.includes_by_file: dict[str, list[str]] = {}
+        self.unity_files = {os.path.relpath(os.path.realpath(source), ROOT): unity
+                            for unity in commands if "/Unity/" in unity for source in batches.INCLUDE.findall(read(unity))}
 
     def flags(self, source: str) -> tuple[str, ...]:
         """Returns the common flags, unless the build compiles the source without a precompiled header, as it does for C files."""
@@ -90,11 +92,14 @@ def compiler_flags(command: str) -> tuple[str, ...]:
     return tuple(arguments[1:arguments.index("-o")])
 
 
-def batch_group(source: str, text: str) -> tuple[str, ...]:
-    """Returns a key that is equal for sources that may share a batch."""
+def batch_group(build: BuildDirectory, source: str, text: str) -> tuple[str, ...]:
+    """Returns a key that is equal for sources that may share a batch.
+
+    Sources from different batches of the build stay apart, or one could supply an include that the other lacks in the package's build.
+    """
     if not source.endswith(".cc") or re.search(r"^#(undef|define) |LLVMFuzzerInitialize", text, re.M):
         return (source,)
-    program = "unit" if cpp_text.is_test(source) else "src" if source.startswith("src/") else "/".join(source.split("/")[:2])
+    program = "unit" if cpp_text.is_test(source) else build.unity_files.get(source, "src") if source.startswith("src/") else "/".join(source.split("/")[:2])
     return (program, *sorted(re.findall(r"^using namespace (.*);", text, re.M)))
 
 
@@ -104,7 +109,7 @@ def plan(build: BuildDirectory, sources: list[str]) -> list[Batch]:
     groups: dict[tuple[tuple[str, ...], tuple[str, ...]], list[batches.Batch]] = {}
     for source in sources:
         text = read(source)
-        group = groups.setdefault((build.flags(source), batch_group(source, text)), [])
+        group = groups.setdefault((build.flags(source), batch_group(build, source, text)), [])
         new = batches.batch_of_file(os.path.join(ROOT, source), text, headers)
         target = next((batch for batch in group if batch.lines + new.lines <= MAX_BATCH_LINES and not batch.clashes_with(new)), None)
         if target is None:

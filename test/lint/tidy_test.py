@@ -30,7 +30,9 @@ class Tidy(unittest.TestCase):
             shutil.copy(ROOT / path, cls.root / path)
         cls.write({".gitignore": "/test/lint\n/build\n"})
         main = f"{cls.root}/src/base/pch.cc"
-        cls.write({"build/compile_commands.json": json.dumps([{"file": main, "command": f"clang++ -std=c++23 -I{cls.root}/src -o main.o -c {main}"}])})
+        unity = f"{cls.root}/build/Unity/history.cxx"
+        commands = [{"file": file, "command": f"clang++ -std=c++23 -I{cls.root}/src -o main.o -c {file}"} for file in (main, unity)]
+        cls.write({"build/compile_commands.json": json.dumps(commands), unity: f'#include "{cls.root}/src/history/c.cc"\n'})
         subprocess.run(["git", "init", "-q", cls.root], check=True)
 
     @classmethod
@@ -56,6 +58,10 @@ class Tidy(unittest.TestCase):
         self.assertIn("3 sources in 2 batches", output)
         self.assertRegex(output, r"src/base/b\.cc:1:.*bugprone-integer-division")
         self.assertIn("Checking 1 sources", self.tidy("3 passed, 1 failed", "--all"))
+
+    def test_a_source_of_another_batch_of_the_build_supplies_no_include(self) -> None:
+        self.write({"src/base/a.h": "#pragma once\nusing Count = int;\n", "src/history/c.cc": "Count c() { return 1; }\n"})
+        self.assertIn("unknown type name 'Count'", self.tidy("4 passed, 1 failed", "--all"))
 
     def test_changed_header_invalidates_the_pass_of_its_users(self) -> None:
         self.tidy("4 passed, 0 failed", "--all")
