@@ -2,14 +2,10 @@
 
 #include "agent/task_container.h"
 #include "container/logs/log_drivers.h"
+#include "model/labels.h"
 #include "model/stack.h"
 
 namespace panal::history {
-
-static std::string container_label(const Container& container, const std::string& key) {
-  const auto label = container.config.labels.find(key);
-  return label == container.config.labels.end() ? "" : label->second;
-}
 
 Workload workload_of_service(const std::string& id, const std::string& name, const Labels& container_labels) {
   const std::string stack = stack_of(container_labels);
@@ -20,15 +16,15 @@ Workload workload_of_service(const std::string& id, const std::string& name, con
 
 Workload workload_of(const Container& container) {
   if (container.managed_by_swarm)
-    return workload_of_service(container_label(container, kServiceLabel),
-                               container_label(container, "com.docker.swarm.service.name"),
+    return workload_of_service(label_value(container.config.labels, kServiceLabel),
+                               label_value(container.config.labels, "com.docker.swarm.service.name"),
                                container.config.labels);
   // An image that Compose has built has the project's label too, but only a container has a hash.
-  const std::string project = container_label(container, "com.docker.compose.project");
+  const std::string project = label_value(container.config.labels, "com.docker.compose.project");
   if (project.empty() || !container.config.labels.contains("com.docker.compose.config-hash"))
     return {OwnerKind::kContainer, plain_name(container.name)};
   return {OwnerKind::kProject, plain_name(project),
-          plain_name(container_label(container, "com.docker.compose.service"))};
+          plain_name(label_value(container.config.labels, "com.docker.compose.service"))};
 }
 
 static std::string recorded_name(const Container& container) {
@@ -39,7 +35,8 @@ static std::string recorded_name(const Container& container) {
 bool has_history(const Container& container) {
   if (container.managed_by_swarm) return true;
   if (container.is_system || container.is_build_step) return false;
-  return !container.host.auto_remove && container_label(container, "com.docker.compose.oneoff") != "True";
+  return !container.host.auto_remove &&
+         label_value(container.config.labels, "com.docker.compose.oneoff") != "True";
 }
 
 std::optional<LogOrigin> log_origin_of(const Container& container) {

@@ -114,9 +114,7 @@ Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
     // can be converted. If that is requested a second time, the call fails instead of looping.
     if (next == JsonLog::StepResult::kNumberRawFile) {
       if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
-      // These limits only make it number the file: a size other than 0 enables rotation, and up to 1000 files
-      // are kept.
-      handle_log_rotation(path(live->record), {.max_size_bytes = 1, .max_files = 1000}, OnGap::kKeepOlder);
+      number_active_log(path(live->record));
       continue;
     }
     if (next == JsonLog::StepResult::kDone || log.has_converted(end)) break;

@@ -28,6 +28,9 @@ namespace panal {
 inline std::string json_log_path(const std::string& dir, const std::string& id) {
   return dir + "/" + id + "-json.log";
 }
+inline bool is_json_log_file(const std::string& name, const std::string& id) {
+  return name.starts_with(id + "-json.");
+}
 
 class JsonLog {
  public:
@@ -37,7 +40,7 @@ class JsonLog {
     kDone,  // everything has been converted
     kMore,
     kRotate,         // the file is full; call rotate()
-    kNumberRawFile,  // conmon's file has no number; call handle_log_rotation()
+    kNumberRawFile,  // conmon's file has no number; call number_active_log()
   };
   // Converts one batch. This function blocks. `attributes` is the "attrs" object of each line, or empty. If
   // the container has `exited`, unfinished lines are written, too.

@@ -74,6 +74,10 @@ std::string raw_log_path(const std::string& dir) {
   return dir + "/" + (has_legacy_log(dir) ? kLegacyName : kName);
 }
 
+bool is_raw_log_file(const std::string& name) {
+  return name.starts_with(kName) || name.starts_with(kLegacyName);
+}
+
 // The removal of container.log is the commit point. A crash before it leaves the legacy files complete.
 Result<> rename_legacy_log(const std::string& dir) {
   if (has_legacy_log(dir)) {
@@ -183,6 +187,11 @@ void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap
   prune(path, static_cast<size_t>(limits.max_files));
 }
 
+void number_active_log(const std::string& path) {
+  // A size other than 0 enables rotation.
+  handle_log_rotation(path, {.max_size_bytes = 1, .max_files = 1000}, OnGap::kKeepOlder);
+}
+
 std::optional<LogSegment> next_log_to_compress(const std::string& path, const LogLimits& limits) {
   if (!limits.compress) return std::nullopt;
   for (const auto& s : log_segments(path))
@@ -215,15 +224,12 @@ Result<Fd> open_segment(const LogSegment& segment) {
   Fd file(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "open", segment.path));
   if (!segment.compressed) return file;
-  return decompress_log(std::move(file), segment.path.substr(0, segment.path.rfind('/')));
+  return decompress_log(std::move(file), segment.path, segment.path.substr(0, segment.path.rfind('/')));
 }
 
-Result<Fd> decompress_log(Fd file, const std::string& dir) {
+Result<Fd> decompress_log(Fd file, const std::string& path, const std::string& dir) {
   Fd copy(::open(dir.c_str(), O_RDWR | O_TMPFILE | O_CLOEXEC, 0600));
   if (!copy) return fail(sys_error(errno, "open a temporary file in", dir));
-  std::error_code ignored;  // The path only appears in a warning.
-  const std::string path =
-      std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.get()), ignored);
   const gzFile zip = ::gzdopen(file.release(), "rb");
   if (!zip) return fail(Code::kInternal, "gzdopen: out of memory");
   std::string buffer(65536, '\0');

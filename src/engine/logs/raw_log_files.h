@@ -28,6 +28,8 @@ namespace panal {
 
 // Returns the active file in a container's directory.
 std::string raw_log_path(const std::string& dir);
+// Returns whether a file in a container's directory belongs to the raw log.
+bool is_raw_log_file(const std::string& name);
 // Gives container.log and its numbered files their current names, atomically for raw_log_path(). No conmon
 // that rotates these files may be running, since it does so by name.
 Result<> rename_legacy_log(const std::string& dir);
@@ -52,6 +54,8 @@ enum class OnGap { kKeepOlder, kDropOlder };
 // Numbers the new file, prepares the next rotation and deletes excess files. Call it whenever conmon may have
 // rotated the log. `on_gap` decides what happens to older files if lines may be missing after them.
 void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap on_gap);
+// Only numbers the new file, whatever the container's limits are.
+void number_active_log(const std::string& path);
 
 // Returns the next file to compress, if the limits enable compression.
 std::optional<LogSegment> next_log_to_compress(const std::string& path, const LogLimits& limits);
@@ -59,7 +63,7 @@ std::optional<LogSegment> next_log_to_compress(const std::string& path, const Lo
 Result<> compress_log(const LogSegment& segment);
 // Opens a file for reading. A compressed one is decompressed to a temporary file, which blocks.
 Result<Fd> open_segment(const LogSegment& segment);
-// Returns a temporary file in `dir`. This function blocks.
-Result<Fd> decompress_log(Fd file, const std::string& dir);
+// Returns a temporary file in `dir`. `path` names `file` in a warning. This function blocks.
+Result<Fd> decompress_log(Fd file, const std::string& path, const std::string& dir);
 
 }  // namespace panal

@@ -12,8 +12,7 @@ static constexpr const char* kOriginFile = "/origin.json";
 static constexpr const char* kUnfinishedSuffix = ".tmp";
 
 static bool is_log_file(const std::string& name, const LogOrigin& origin) {
-  return name.starts_with("output") || name.starts_with("container.log") ||
-         name.starts_with(origin.id + "-json.");
+  return is_raw_log_file(name) || is_json_log_file(name, origin.id);
 }
 
 Result<> HeldLogs::hold(const LogOrigin& origin, const std::string& container_directory) const {
@@ -63,8 +62,7 @@ Result<> HeldLogs::complete(const LogOrigin& origin) const {
     TRY(const JsonLog::StepResult next, log.step("", /*exited=*/true));
     if (next == JsonLog::StepResult::kMore) continue;
     if (next != JsonLog::StepResult::kNumberRawFile || std::exchange(has_numbered, true)) return {};
-    handle_log_rotation(raw_log_path(path(origin)), {.max_size_bytes = 1, .max_files = 1000},
-                        OnGap::kKeepOlder);
+    number_active_log(raw_log_path(path(origin)));
   }
 }
 

@@ -12,7 +12,7 @@ static constexpr size_t kMaxJoinedLineBytes = 256 << 10;
 
 static Result<> read_status(OpenLogFile& file) {
   struct stat status{};
-  if (::fstat(file.fd.get(), &status) != 0) return fail(sys_error(errno, "fstat", "a log file"));
+  if (::fstat(file.fd.get(), &status) != 0) return fail(sys_error(errno, "fstat", file.path));
   file.size = static_cast<size_t>(status.st_size);
   file.modified = WallTime(std::chrono::seconds(status.st_mtim.tv_sec + 1));
   return {};
@@ -21,7 +21,7 @@ static Result<> read_status(OpenLogFile& file) {
 Result<> OpenLogFile::decompress(const std::string& directory) {
   if (!std::exchange(is_compressed, false)) return {};
   TRYV(make_dirs(directory));
-  TRY(fd, decompress_log(std::move(fd), directory));
+  TRY(fd, decompress_log(std::move(fd), path, directory));
   return read_status(*this);
 }
 
@@ -30,13 +30,16 @@ Result<std::vector<OpenLogFile>> open_log_files(const std::string& directory, co
                                                           : log_segments(raw_log_path(directory));
   std::vector<OpenLogFile> files;
   for (const LogSegment& segment : segments) {
-    OpenLogFile file{Fd(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC)), segment.compressed, 0, {}};
+    OpenLogFile file{
+        Fd(::open(segment.path.c_str(), O_RDONLY | O_CLOEXEC)), segment.path, segment.compressed, 0, {}};
     // It has been compressed since the listing, or it is the active file of a container that has never run.
     if (!file.fd && errno == ENOENT) {
-      file = {Fd(::open((segment.path + ".gz").c_str(), O_RDONLY | O_CLOEXEC)), true, 0, {}};
+      file.path += ".gz";
+      file.is_compressed = true;
+      file.fd = Fd(::open(file.path.c_str(), O_RDONLY | O_CLOEXEC));
       if (!file.fd && errno == ENOENT) continue;
     }
-    if (!file.fd) return fail(sys_error(errno, "open", segment.path));
+    if (!file.fd) return fail(sys_error(errno, "open", file.path));
     TRYV(read_status(file));
     files.push_back(std::move(file));
   }

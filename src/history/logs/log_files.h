@@ -24,6 +24,7 @@ void fields(A& a, LogOrigin& origin) {
 // It stays readable when the log rotates or the container is removed.
 struct OpenLogFile {
   Fd fd;
+  std::string path;  // when it was opened
   bool is_compressed = false;
   size_t size = 0;
   WallTime modified;

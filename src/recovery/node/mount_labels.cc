@@ -20,11 +20,6 @@ std::string item_name_of(const MountPoint& mount) {
   return mount.type == "bind" ? mounted_path(mount) : mount.type == "volume" ? mount.name : "";
 }
 
-std::string label_value(const Labels& labels, const char* key) {
-  const auto label = labels.find(key);
-  return label == labels.end() ? "" : label->second;
-}
-
 // A stack does not record the directory of its file, so a relative entry matches the end of a source there.
 static bool is_relative_source(const std::string& entry, const Container& container,
                                const std::string& source) {

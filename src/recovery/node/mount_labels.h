@@ -3,6 +3,7 @@
 #include <set>
 
 #include "engine/volumes/volumes.h"
+#include "model/labels.h"
 
 namespace panal {
 
@@ -12,7 +13,6 @@ std::string mounted_path(const MountPoint& mount);
 std::string host_path_of(const MountPoint& mount, Volumes& volumes);
 // Returns the name of the mount's item in a backup. It is empty for a mount that has none.
 std::string item_name_of(const MountPoint& mount);
-std::string label_value(const Labels& labels, const char* key);
 
 struct NamedMounts {
   std::set<std::string> items;                // by name
