@@ -177,6 +177,8 @@ static std::string plain_text(const AlertMessage& message, size_t budget_bytes) 
     const std::string summary =
         problem.node.empty() ? problem.message : problem.node + ": " + problem.message;
     std::string part = is_resolved ? "Ended: " + problem.message : summary + "\nFix: " + problem.fix + "\n";
+    if (!problem.commands.empty() && problem.remedy == Remedy::kStartNode)
+      part += "Only if " + (problem.node.empty() ? "the managers" : problem.node) + " will not return:\n";
     if (!problem.commands.empty() && !problem.run_on.empty()) part += "On " + problem.run_on + ":\n";
     for (const std::string& command : problem.commands) part += "  " + command + "\n";
     if (text.size() + part.size() <= budget_bytes)

@@ -70,6 +70,13 @@ TEST_CASE("alert channels: a message fits its service") {
   CHECK(shorten_text("a\xc3\xbc", 3) == "a\xc3\xbc");
 }
 
+TEST_CASE("alert channels: the commands for a lost node state their condition") {
+  const AlertChannel ntfy{.url = "https://ntfy.sh/ops", .format = "ntfy"};
+  const Problem problem{.commands = {"panal node rm b"}, .node = "b", .remedy = Remedy::kStartNode};
+  CHECK(make_alert_request(ntfy, {.problems = {problem}})
+            .body.contains("Only if b will not return:\n  panal node rm b"));
+}
+
 TEST_CASE("alert channels: a message hides secrets, but not its subject") {
   const Problem problem{.message = "The service postgres fails: bad hunter2!, true",
                         .object = "service/postgres"};

@@ -249,7 +249,7 @@ class ServiceCheck {
   void wait_for_node(const Node& node, Problem& problem) const {
     problem.node = display_name(node);
     problem.fix = fmt::format("Start the node {}, or let the service run on another.", problem.node);
-    problem.commands = {"panal service ps --no-trunc " + name_};
+    problem.commands.clear();
     problem.remedy = Remedy::kStartNode;
   }
 

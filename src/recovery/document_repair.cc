@@ -65,9 +65,10 @@ std::vector<Problem> check_documents(const ObjectTable& objects, const std::stri
     problems.push_back(
         {.kind = (*kind)->problem_kind,
          .message = fmt::format("The stored document {} cannot be read, so {}.", name, (*kind)->consequence),
-         .fix = "If a newer release has written it, upgrade this node. Otherwise, export it, correct the "
-                "file, which has secrets, and store it again. To start without it instead, use -X DELETE in "
-                "the second command.",
+         .fix = fmt::format(
+             "If a newer release has written it, upgrade this node. To start without it, run "
+             "`{} -X DELETE`. Otherwise, export it, correct the file, which has secrets, and store it again.",
+             curl),
          .commands = {fmt::format("(umask 077; {}/export -X POST -o {})", curl, file),
                       fmt::format("{} -X PUT -H Content-Type:application/json --data-binary @{}", curl,
                                   file)},

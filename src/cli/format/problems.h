@@ -9,8 +9,8 @@ namespace panal::cli {
 
 // Replaces newlines and tabs, and escapes the other control characters.
 std::string problem_line(std::string text);
-// Returns the indented lines that follow a problem's message: its fix and its commands, and where to run them
-// unless that is the affected node.
+// Returns the indented lines that follow a problem's message: its fix and its commands, their condition, and
+// where to run them unless that is the affected node.
 std::string format_fix(const Problem& problem);
 
 }  // namespace panal::cli

@@ -118,7 +118,7 @@ class SettingsTest(RecoveryCase):
 
         export, store = self.unreadable()["backup-settings"]["Commands"]
         host.run_in("sh", "-ec", f"cd {host.scratch}; {export}; sed -i 's/daily:1/daily:7/' backup-settings.json; {store}").check()
-        host.api("DELETE", "/panal/documents/user.ana").expect(204)
+        host.run_in("sh", "-ec", self.unreadable()["user.ana"]["Fix"].split("`")[1]).check()
         self.assertEqual((self.unreadable(), self.status()["Keep"], self.panal("user", "ls", "-q").lines), ({}, "daily:7", ["ben"]))
 
 
