@@ -69,7 +69,7 @@ class ProjectDeployer {
     if (info_.service_count > 0) TRYV(confirm_takeover());
     TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
     if (project_.is_dry_run) return preview();
-    if (info_.service_count == 0 && preparation_.present) TRYV(confirm_takeover());
+    if (is_adoption()) TRYV(confirm_takeover());
     if (session_ && project_.followed) TRYV(confirm_kept_files());
     if (options_.atomic == compose::Atomic::kUnattended) TRYV(check_swarm_images());
     if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
@@ -81,10 +81,13 @@ class ProjectDeployer {
     return send();
   }
 
+  bool is_adoption() const { return preparation_.present && info_.service_count == 0; }
+
   Result<> confirm_takeover() const {
     if (!project_.followed || !project_.followed->asks_before_takeover) return {};
     return confirm_statement(
-        project_, name_ + " runs already, and not from this directory. The repository takes it over.");
+        project_,
+        name_ + " is already deployed in another way. The repository takes it over, and keeps its data.");
   }
 
   // An unattended deployment would lose the warning about such a file.
@@ -259,8 +262,7 @@ class ProjectDeployer {
     if (!options_.shows_progress && !project_.is_dry_run) return {};
     cli::print_escaped_line(fmt::format("Project {} in {}:{}", name_, node_name_, content_.directory));
     print_places(preparation_.places, node_name_);
-    if (preparation_.present && info_.service_count == 0)
-      cli::print_escaped_line("adopt the existing containers as the first revision");
+    if (is_adoption()) cli::print_escaped_line("adopt the existing containers as the first revision");
     print_home_changes(name_, preparation_);
     return {};
   }
@@ -299,8 +301,12 @@ class ProjectDeployer {
                   "the swarm would reject a change, or could not run a task; nothing was changed");
     report_.is_unchanged =
         compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
-    cli::print_escaped_line(report_.is_unchanged ? "The deployment would change nothing."
-                                                 : "This was a dry run, so nothing was changed.");
+    if (!report_.is_unchanged)
+      cli::print_escaped_line("This was a dry run, so nothing was changed.");
+    else if (is_adoption())
+      cli::print_escaped_line("The deployment would adopt the containers, and restart none.");
+    else
+      cli::print_escaped_line("The deployment would change nothing.");
     return 0;
   }
 

@@ -21,11 +21,10 @@ void print_places(const compose::ProjectPlaces& places, const std::string& node)
 void print_availability_advice(const compose::ProjectPlaces& places, const std::string& node) {
   for (const auto& [name, place] : places.services) {
     if (place.is_in_swarm) continue;
-    std::vector<std::string> edits;
-    if (place.reason.empty()) edits.emplace_back("add deploy.replicas");
-    if (!place.ties.empty()) edits.push_back("do without " + join(place.ties, ", "));
-    cli::print_escaped_line(
-        fmt::format("For {} to survive the loss of {}, {}.", name, node, join(edits, ", and ")));
+    const std::string need = place.ties.empty()
+                                 ? "add deploy.replicas"
+                                 : "it must be a swarm service, but it stays with " + join(place.ties, ", ");
+    cli::print_escaped_line(fmt::format("For {} to survive the loss of {}, {}.", name, node, need));
   }
   const auto has_ties = [](const auto& entry) {
     return !entry.second.is_in_swarm && !entry.second.ties.empty();

@@ -169,11 +169,14 @@ Result<int> follow_source(cli::Session& session, GitFollowRequest request,
   TRY(const GitFollowResponse response, api.follow(request));
   if (!response.pinned_host_key.empty())
     cli::print_escaped_line("Pinned the host key: " + response.pinned_host_key);
-  if (response.id.empty())
+  if (response.id.empty()) {
+    const std::string_view host_advice =
+        response.pinned_host_key.empty() ? "If the server has a new host key, add --reset-host-key. " : "";
     return fail(Code::kForbidden,
-                fmt::format("{}\n\nIf the server has a new host key, add --reset-host-key. If the repository "
-                            "lacks this read-only deploy key, add it, and run the command again:\n\n{}",
-                            response.error, response.public_key));
+                fmt::format("{}\n\n{}If the repository lacks this read-only deploy key, add it, and run the "
+                            "command again:\n\n{}",
+                            response.error, host_advice, response.public_key));
+  }
   cli::print_escaped_line(
       fmt::format("The swarm follows {} as the source {}.", request.address, response.id));
   cli::print_escaped_line(response.user.empty() ? "Anyone who can push to it is root on every node."

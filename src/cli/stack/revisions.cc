@@ -121,8 +121,8 @@ static void print_rollback(const std::string& stack, std::string_view verb,
     print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack, verb, rollback.revision));
     print_plan(plan);
     print_escaped_line(
-        fmt::format("A rollback runs no job{} and does not touch volume data. It stays as the later "
-                    "revisions have left it.",
+        fmt::format("A rollback runs no job{} and does not touch volume data, which keeps what the later "
+                    "revisions have written.",
                     rollback.is_deployment ? " or one-time command," : ""));
     std::fflush(stdout);
     for (const std::string& warning : rollback.warnings)

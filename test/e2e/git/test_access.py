@@ -43,6 +43,7 @@ class CredentialTest(GitCase):
         refused = self.panal(*command)
         self.assertFails(refused, "Permission denied")
         self.assertRegex(refused.err, "(?m)^ssh-ed25519 ")
+        self.assertNotIn("--reset-host-key", refused.err)
         server.authorize(refused.err.splitlines()[-1])
         self.panal(*command).check()
         self.assertEqual(self.manager.exec("site-web-1", "cat", "/library/text").out, "shared")

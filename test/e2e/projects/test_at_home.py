@@ -3,7 +3,9 @@
 import os
 
 from case import OwnHostCase
+from panal_cli import PANAL
 from projects.fixture import Copy, ProjectCase, containers, runs, service
+from talk import until
 
 DATA = {"volumes": {"data": {}}}
 HEALTHY = {"test": "true", "interval": "100ms"}
@@ -21,7 +23,7 @@ class AtHomeTest(ProjectCase):
         shop.describe(DATA, db=service(volumes=["data:/data"], container_name="db"), web=service("sleep 1000", environment={"TOKEN": "first"}))
         preview = shop.deploy("--dry-run").check().out
         self.assertIn("create container shop_web", preview)
-        self.assertIn("For db to survive the loss of node1", preview)
+        self.assertIn("For db to survive the loss of node1, it must be a swarm service, but it stays with the volume data", preview)
         self.assertEqual(containers(self.manager), {})
 
         self.assertRegex(shop.deploy().check().out, r"db +on node1")
@@ -75,6 +77,7 @@ class AtHomeTest(ProjectCase):
         shop.run(self.manager.client, "compose", "up", "-d").check()
         self.manager.exec("shop-vpn-1", "touch", "/state/kept")
         before = runs(self.manager)
+        self.assertIn("would adopt the containers", shop.deploy("--dry-run").check().out)
         shop.deploy().check()
         self.assertEqual(runs(self.manager), before)
         self.assertEqual(self.history(), ["existing|current|app, vpn"])
@@ -86,6 +89,16 @@ class AtHomeTest(ProjectCase):
         self.assertEqual(commands(self.manager), {"shop-vpn-1": "sleep 2000", "shop-app-1": "sleep 999"})
         self.assertEqual(self.manager.exec("shop-vpn-1", "ls", "/state").out.strip(), "kept")
         self.assertFalse(self.manager.inspect("shop_default", "network")["Internal"])
+
+    def test_an_interrupted_deployment_names_the_command_that_undoes_it(self):
+        shop = self.copy()
+        shop.describe(web=service())
+        shop.deploy().check()
+        shop.describe(web=service("sleep 1000", healthcheck={"test": "false", "start_period": "1h"}))
+        output = shop.run("sh", "-c", f'{PANAL} deploy > out 2>&1 & until grep -qs "health check" out; do sleep 0.1; done; kill $!; wait; cat out').out
+        self.assertIn("run: panal stack cancel shop", output)
+        self.panal("stack", "cancel", "shop").check()
+        until(lambda: commands(self.manager) == {"shop-web-1": "sleep 999"}, "the previous release runs")
 
     def test_going_back_runs_no_migration_and_keeps_a_database_that_it_cannot_downgrade(self):
         def describe(version, web="sleep 999"):

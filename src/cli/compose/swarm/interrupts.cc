@@ -18,10 +18,15 @@ Result<int> run_interruptibly(const std::string& stack, DeployOptions options,
   const Result<int> code = work(options);
   if (!signals || !options.is_cancelled()) return code;
 
-  if (!code && code.error().is(kLeftRunning))
-    cli::print_background_notice("stack ps " + stack);
-  else if (!code)
+  if (!code && !code.error().is(kLeftRunning)) {
     cli::print_error(code.error().message);
+  } else if (!code && options.atomic == Atomic::kNo) {
+    cli::print_background_notice("stack ps " + stack);
+  } else if (!code) {
+    // "stack ps" omits a project's containers.
+    cli::print_background_notice("status");
+    cli::print_error("To stop the deployment and undo it, run: panal stack cancel " + stack);
+  }
   return cli::terminate_with_signal(signal_number);
 }
 
