@@ -173,7 +173,9 @@ class Planner {
             "the "
             "Compose file of that release afterwards",
             name);
-    note("the next deployment or \"compose up\" applies the Compose file as it is then");
+    note(
+        "the next deployment or \"compose up\" applies your Compose file again, so check its image tags "
+        "first");
   }
 
   void note_if_uncovered(const std::string& name) {

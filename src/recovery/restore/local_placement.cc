@@ -106,9 +106,10 @@ class LocalPlacer {
     } else if (is_elsewhere || (successor && entry.needs_successor)) {
       entry = {item};
     } else if (!successor && entry.step == RestoreStep::kPending && needs_successor(item)) {
+      const std::string wait = former_.explain_wait(item.node_id);
       entry = {.item = item,
                .step = RestoreStep::kSkipped,
-               .message = "no service mounts it, so " + explain_successor(item),
+               .message = wait.empty() ? "no service mounts it, so " + explain_successor(item) : wait,
                .needs_successor = true};
     }
   }

@@ -101,13 +101,17 @@ class DisasterTest(RecoveryCase):
         self.serve("db", "src=db,volume-driver=panal,volume-opt=replicas=0")
         self.serve("cache", "src=cache", "-l", "panal.backup=skip")
         self.serve("index", "src=index,volume-driver=panal,volume-opt=replicas=0", "-l", "panal.backup=skip")
+        self.cluster.host(2).load("alpine")
+        self.panal("run", "-d", "-v", "/srv/notes:/data", "alpine", "sh", "-c", "echo kept > /data/note; exec sleep 1000", node=2).check()
         services, target = ("wiki", "db", "cache", "index"), self.storage.directory()
         key = self.set_target(target, "--keep", "all")
         for service in services:
             self.write(service, "newer")
         self.cluster.power_off(1)
 
-        self.assertIn("node2 has not joined again yet", self.restore_all(target, key, 3, "--surviving", "node2").check(1).out)
+        output = self.restore_all(target, key, 3, "--surviving", "node2").check(1).out
+        self.assertRegex(output, "volume wiki .*node2 has not joined again yet")
+        self.assertRegex(output, "/srv/notes .*skipped: node2 has not joined again yet")
         self.panal("swarm", "leave", node=2).check()
         self.cluster.join(2, "worker", through=3)
         self.assertEqual([self.seen(service, 2) for service in services], ["newer"] * 4)
