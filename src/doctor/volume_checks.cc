@@ -344,7 +344,6 @@ static const Service* find_returning_service(const Store& store, const LeftData&
   return nullptr;
 }
 
-// The commands are one sequence, so that they can be pasted. The alternative is in the text.
 static void advise_on_left_data(const Store& store, const LeftData& left, const std::vector<LeftData>& all,
                                 Problem& problem) {
   const std::string node = node_name(store, left.node_id), current = node_name(store, left.current_node_id);
@@ -369,7 +368,6 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
           : "";
   const bool is_in_use = store.indexes.nodes_by_local_volume(left.volume).contains(left.node_id);
   const std::string removal = is_in_use ? "" : "remove the volume on " + node + ", or ";
-  problem.commands = {dismiss};
   // A machine has a new node ID after a restore or another join, and may then use the very same volume.
   if (node == current) {
     problem.fix =
@@ -377,19 +375,25 @@ static void advise_on_left_data(const Store& store, const LeftData& left, const 
         "service has its data: keep the volume, and dismiss this problem.";
   } else if (service && left.has_own_copy) {
     problem.fix = fmt::format(
-        "Only to use the data on {1} instead, {2}run `{3}`.{4} If the data on {0} is the right one, copy "
-        "what you need from {1}, and then remove the volume there, or dismiss this problem.",
-        current, node, start, join(returns, " && "), file_advice);
+        "If the data on {0} is the right one, copy what you need from {1}, and then remove the volume there, "
+        "or run `volume dismiss`. Only to use the data on {1} instead, {2}run the `update` commands.",
+        current, node, start);
+    problem.fix += file_advice;
+    problem.commands = returns;
+    problem.commands.insert(problem.commands.begin(), dismiss);
+    return;
   } else if (service) {
     problem.fix = fmt::format(
-        "If you do not need that data, {}run `{}`. Otherwise, {}return to it with the commands below. What "
-        "the service has written since stays on {}.{}",
-        removal, dismiss, start, current, file_advice);
+        "To return to that data, {}run the `update` commands. What the service has written since "
+        "stays on {}. Only if you do not need the data, {}run `volume dismiss` instead.",
+        start, current, removal);
+    problem.fix += file_advice;
     problem.commands = returns;
   } else {
     problem.fix =
         fmt::format("Copy what you need from it. If you do not need it, {}dismiss this problem.", removal);
   }
+  problem.commands.push_back(dismiss);
 }
 
 static std::string describe_unused_copy(const Store& store, const LeftData& left) {

@@ -172,8 +172,7 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   CHECK(c.check().problems[0].message.contains("data left on a: volume data"));
   CHECK(c.check().problems[0].commands.at(0).starts_with("panal service update --constraint-add "));
   CHECK(c.check().problems[0].commands.at(1).starts_with("panal service update --constraint-rm "));
-  CHECK(c.check().problems[0].commands.size() == 2);
-  CHECK(c.check().problems[0].fix.contains("`panal volume dismiss data a`"));
+  CHECK(c.check().problems[0].commands.at(2) == "panal volume dismiss data a");
   CHECK(c.check().problems[0].remedy == Remedy::kManual);
   CHECK(!control::dismiss_left_data(c.context(), "data", "c"));
   c.submit(control::dismiss_left_data(c.context(), "data", "a"));
@@ -192,7 +191,7 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   c.set_availability("a", Availability::kDrain);
   c.settle();
   c.set_availability("a", Availability::kActive);
-  CHECK(c.check().problems.at(0).commands.size() == 4);
+  CHECK(c.check().problems.at(0).commands.size() == 5);
   c.spec.task.placement.constraints = {"node.hostname==a"};
   c.update(db, c.spec);
   c.settle();
@@ -218,11 +217,11 @@ TEST_CASE("doctor: a service that has never run on a shared volume gets the comm
   REQUIRE(c.check().problems.size() == 1);
   const Problem problem = c.check().problems[0];
   CHECK(problem.commands.at(0).contains("node.hostname==a"));
-  CHECK(problem.fix.contains("`panal volume dismiss data a`"));
+  CHECK(problem.commands.back() == "panal volume dismiss data a");
   CHECK(!problem.fix.contains("remove the volume"));
 }
 
-TEST_CASE("doctor: after a return to the data, the only command dismisses the interim copy") {
+TEST_CASE("doctor: after a return to the data, the first advice is to dismiss the interim copy") {
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
@@ -234,8 +233,6 @@ TEST_CASE("doctor: after a return to the data, the only command dismisses the in
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.starts_with("Service db uses volume data on a, without"));
   CHECK(c.check().problems[0].commands.at(0).starts_with("panal volume dismiss data "));
-  CHECK(c.check().problems[0].commands.size() == 1);
-  CHECK(c.check().problems[0].fix.contains(" && panal service update --constraint-rm "));
   c.submit(control::dismiss_left_data(c.context(), "data", ""));
   c.settle();
   CHECK(c.check().problems.empty());

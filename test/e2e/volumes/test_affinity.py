@@ -213,8 +213,7 @@ class VolumeAffinityOutageTest(OwnClusterCase, Database):
         expected = ["Service db uses volume data on node1, without the data left on node2 under that name."]
         until(lambda: [problem["Message"] for problem in problems()] == expected, "only the volume that node2 has is reported")
         self.assertNotIn("fresh", self.wait_on("node1")["Error"])
-        switch = problems()[0]["Fix"].split("`")[1].split(" && ")
-        panal(manager, *shlex.split(switch[0])[1:], "--detach").check()
+        panal(manager, *shlex.split(problems()[0]["Commands"][1])[1:], "--detach").check()
         self.wait_on("node2")
         self.assertEqual(self.cluster.exec("db", "cat", "/data/row", number=2).check().line, "kept")
 
