@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/path.h"
+#include "cli/home/edit.h"
 #include "client/swarm.h"
 #include "client/volumes.h"
 #include "compose/plan/convert.h"
@@ -20,14 +22,17 @@ struct DataSource {
 };
 using DataSources = std::map<std::string, DataSource>;  // by target
 
-// Returns the writable bind mounts and volumes.
-DataSources list_data_sources(const compose::Project& project, const std::string& service) {
+enum class Mounts { kWritable, kAll };
+
+// Returns the bind mounts and volumes.
+DataSources list_data_sources(const compose::Project& project, const std::string& service,
+                              Mounts mounts = Mounts::kWritable) {
   DataSources sources;
   const YamlNode* definition = project.find_service(service);
   if (!definition) return sources;
   for (const YamlNode& mount : compose::field_or_empty(*definition, "volumes").items) {
     const std::string source = mount.text_of("source"), target = clean_absolute_path(mount.text_of("target"));
-    if (compose::is_enabled(mount, "read_only")) continue;
+    if (mounts == Mounts::kWritable && compose::is_enabled(mount, "read_only")) continue;
     if (mount.text_of("type") == "bind") sources[target] = {clean_absolute_path(source)};
     if (mount.text_of("type") == "volume")
       sources[target] = {compose::field_or_empty(project.section("volumes"), source).text_of("name")};
@@ -124,7 +129,8 @@ class DataQuestionFinder {
   std::vector<std::string> find() && {
     bool adds_service = false;
     for (const YamlEntry& service : project_.section("services").entries) {
-      const DataSources now = list_data_sources(project_, service.key);
+      const DataSources now =
+          list_data_sources(project_, service.key, has_supplied_files() ? Mounts::kAll : Mounts::kWritable);
       for (const auto& [target, earlier] : find_current_sources(service.key))
         if (const std::string cause =
                 find_cause(service, earlier, now.contains(target) ? now.at(target) : DataSource());
@@ -138,6 +144,17 @@ class DataQuestionFinder {
   }
 
  private:
+  // The original files are unknown, so a difference in the mounts may be a mistake.
+  bool has_supplied_files() const { return adopts_with_files(survey_, candidate_.request); }
+
+  // A mounted file may be a secret or a config, and `volumes_from` lists no targets.
+  bool loses_mount(const YamlNode& service, const DataSource& earlier) const {
+    std::error_code error;
+    const bool is_directory = !earlier.is_path() || std::filesystem::is_directory(earlier.name, error);
+    return is_directory && !earlier.is_anonymous() && !service.find("volumes_from") &&
+           find_data(ctx_, earlier) != DataState::kNone;
+  }
+
   bool was_in_swarm(const std::string& service) const {
     return survey_.previous && std::ranges::count(survey_.previous->swarm_services, service) > 0;
   }
@@ -168,6 +185,8 @@ class DataQuestionFinder {
   std::string find_cause(const YamlEntry& service, const DataSource& earlier, const DataSource& now) const {
     const bool is_in_swarm = candidate_.places.is_in_swarm(service.key);
     const bool leaves_home = is_in_swarm && survey_.containers.contains(service.key);
+    if (now.is_anonymous() && has_supplied_files() && loses_mount(service.value, earlier))
+      return fmt::format("these files do not mount {} there", earlier.name);
     if (now.is_anonymous())
       return leaves_home && earlier.is_anonymous() ? "a swarm service cannot keep its anonymous volume" : "";
     const bool was_empty = earlier.is_path() && exists(earlier.name) && has_no_data(earlier.name);

@@ -7,6 +7,7 @@
 #include "base/text_encoding.h"
 #include "cli/compose/operations/local_files.h"
 #include "cli/format/values.h"
+#include "compose/load/discovery.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::home {
@@ -24,6 +25,28 @@ compose::ProjectInputs find_running_inputs(const HomeSurvey& survey) {
   if (std::ranges::all_of(survey.compose_files, [](const std::string& path) { return exists(path); }))
     inputs.files = survey.compose_files;
   return inputs;
+}
+
+// The search also covers the directories above, whose files are not the project's.
+bool has_compose_file(const HomeSurvey& survey) {
+  if (survey.directory.empty()) return false;
+  compose::ProjectInputs inputs = find_running_inputs(survey);
+  if (!inputs.files.empty()) return true;
+  inputs.env_files.clear();
+  const auto found = compose::discover_project_files(inputs.load_options(), compose::read_project_file);
+  return found ? is_within(found->files.front(), survey.directory)
+               : !found.error().is(compose::kNoComposeFile);
+}
+
+// Removes the env files that neither the node nor the edit has, and returns them. `.env` takes their place.
+std::vector<std::string> drop_lost_env_files(const std::string& directory, const ProjectEdit& edit,
+                                             compose::ProjectInputs& inputs) {
+  std::vector<std::string> lost;
+  for (const std::string& path : std::exchange(inputs.env_files, {})) {
+    const auto is_same = [&](const SourceText& file) { return directory + "/" + file.name == path; };
+    (exists(path) || std::ranges::any_of(edit.files, is_same) ? inputs.env_files : lost).push_back(path);
+  }
+  return lost;
 }
 
 bool is_regular_version(const std::string& version) {
@@ -129,11 +152,16 @@ void add_mounted_sources(const compose::Project& project, const YamlNode& servic
 
 }  // namespace
 
+bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request) {
+  return request.edit && !request.edit->files.empty() && !survey.previous && !survey.containers.empty();
+}
+
 Result<> complete_edit(HomeSurvey& survey, PrepareRequest& request) {
   const ProjectEdit& edit = *request.edit;
   TRYV(check_project_edit(edit));
   if (survey.directory.empty()) return fail(Code::kNotFound, "the node has no project " + request.project);
   compose::ProjectInputs running = find_running_inputs(survey);
+  if (adopts_with_files(survey, request)) drop_lost_env_files(survey.directory, edit, running);
   request.working_dir = std::move(running.working_dir);
   request.files = std::move(running.files);
   request.env_files = std::move(running.env_files);
@@ -165,9 +193,14 @@ std::vector<std::string> find_edit_conflicts(const HomeSurvey& survey, const Pro
 }
 
 Result<JsonObject> read_source(const HomeSurvey& survey, const std::string& project) {
+  const bool is_run_by_compose = !survey.previous && !survey.containers.empty();
+  if (is_run_by_compose && !has_compose_file(survey))
+    return JsonObject{{"NeedsFiles", true}, {"Directory", to_utf8(survey.directory)}};
   if (survey.directory.empty()) return fail(Code::kNotFound, "the node has no project " + project);
   compose::ProjectInputs inputs = find_running_inputs(survey);
   inputs.name = project;
+  const auto lost =
+      is_run_by_compose ? drop_lost_env_files(survey.directory, {}, inputs) : std::vector<std::string>();
   std::map<std::string, std::string> contents;
   // A project that does not load needs its editor most.
   const auto loaded = compose::load_project(inputs.load_options(), [&contents](const std::string& path) {
@@ -183,6 +216,10 @@ Result<JsonObject> read_source(const HomeSurvey& survey, const std::string& proj
       add_mounted_sources(*loaded, service.value, list);
   JsonObject out = list.describe(survey.previous ? &*survey.previous : nullptr);
   if (!loaded) out["Warnings"].get_array().emplace_back(to_utf8(loaded.error().message));
+  for (const std::string& path : lost)
+    out["Warnings"].get_array().emplace_back(
+        to_utf8("The project runs with " + path + ", which the node lacks."));
+  if (is_run_by_compose && (!loaded || !lost.empty())) out["NeedsFiles"] = true;
   return out;
 }
 

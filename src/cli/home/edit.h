@@ -4,6 +4,8 @@
 
 namespace panal::home {
 
+// Whether the edit supplies files for containers that Compose runs. They may differ from the original ones.
+bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request);
 // Adds what a sender with a copy would have: the flags with which the project runs, and an upload of the
 // edited files. Without such files, the sender counts as being at home.
 Result<> complete_edit(HomeSurvey& survey, PrepareRequest& request);

@@ -8,6 +8,7 @@
 #include "cli/home/images.h"
 #include "client/credentials.h"
 #include "client/images.h"
+#include "client/networks.h"
 
 namespace panal::home {
 
@@ -59,6 +60,23 @@ static Result<> control_containers(const compose::Context& ctx, const HomeSurvey
   return compose::start_services(ctx, project, options);
 }
 
+// As `compose -p PROJECT down` does. An overlay network belongs to the swarm, and may be another project's.
+static Result<JsonObject> remove_compose_project(const compose::Context& ctx, const std::string& name) {
+  compose::Project project;
+  project.name = name;
+  TRY(const auto containers, compose::list_project_containers(ctx, name));
+  TRYV(compose::stop_dependents_first(ctx, project, containers, {}));
+  TRYV(compose::remove_containers(ctx, containers));
+  TRY(const auto networks, ctx.client.networks().list(compose::project_filter(name)));
+  JsonArray warnings;
+  for (const auto& network : networks) {
+    if (network.scope == "swarm") continue;
+    if (const auto removed = compose::ignore_not_found(ctx.client.networks().remove(network.id)); !removed)
+      warnings.emplace_back(to_utf8("The network " + network.name + " stays: " + removed.error().message));
+  }
+  return JsonObject{{"Warnings", std::move(warnings)}};
+}
+
 Result<JsonObject> run_operation(const compose::Context& ctx, const std::string& data_root,
                                  const OperationRequest& request) {
   TRY(const HomeSurvey survey,
@@ -68,6 +86,8 @@ Result<JsonObject> run_operation(const compose::Context& ctx, const std::string&
   if (survey.containers.empty())
     return fail(Code::kNotFound, "the node has no containers of project " + request.project);
   if (request.action == ProjectAction::kImages) return check_container_images(ctx, survey);
+  if (request.action == ProjectAction::kRemove && !survey.previous)
+    return remove_compose_project(ctx, request.project);
   if (request.action != ProjectAction::kStart && request.action != ProjectAction::kStop &&
       request.action != ProjectAction::kRestart)
     return fail(Code::kInvalid, "a node has no such operation");

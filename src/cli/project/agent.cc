@@ -109,6 +109,13 @@ class ProjectParts {
     return JsonObject{{"Warnings", std::move(warnings)}};
   }
 
+  // It does not need read().
+  Result<JsonObject> remove() const {
+    if (!target_.is_deployed()) return operate_on_node(ProjectAction::kRemove);
+    TRYV(cli::remove_project(ctx_.client, target_.name));
+    return JsonObject();
+  }
+
  private:
   bool has_containers() const { return !target_.is_deployed() || !release_.services.empty(); }
 
@@ -144,13 +151,8 @@ Result<JsonObject> run_project_job(const ProjectJob& job) {
   TRY(const Target target, find_target(ctx, job));
   if (job.action == ProjectAction::kPreview || job.action == ProjectAction::kDeploy)
     return deploy_edit(ctx, target, job);
-  if (job.action == ProjectAction::kRemove) {
-    if (!target.is_deployed())
-      return fail(Code::kNotFound, "the swarm has not deployed a project " + job.project);
-    TRYV(cli::remove_project(ctx.client, job.project));
-    return JsonObject();
-  }
   ProjectParts parts(ctx, target);
+  if (job.action == ProjectAction::kRemove) return parts.remove();
   TRYV(parts.read());
   if (job.action == ProjectAction::kSource) return parts.read_source();
   return job.action == ProjectAction::kImages ? parts.check_images() : parts.control(job.action);

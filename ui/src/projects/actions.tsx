@@ -3,12 +3,14 @@ import { useState } from 'preact/hooks';
 import { navigate } from '../app/router';
 import { ConfirmForm } from '../components/confirm_form';
 import { LoadState } from '../components/page';
+import { hrefOf } from '../state/addresses';
 import { refreshAfter, useLoad } from '../state/use_resource';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { deploy, setOperation } from './operations';
-import { type EditResult, type ProjectSummary, callOrThrow } from './project_api';
+import { type EditResult, type ProjectSummary, type Source, callOrThrow } from './project_api';
+import type { Project } from './project_list';
 import { Preview, saveDraft } from './source_editor';
 
 const msg = defineMessages({
@@ -23,12 +25,15 @@ const msg = defineMessages({
   stopEffect: ['These will stop, and keep their data: {names}.', 'Se detendrán, y conservarán sus datos: {names}.'],
   startEffect: ['These will start: {names}.', 'Se iniciarán: {names}.'],
   removeEffect: ["These will be removed, with the project's networks, secrets and configs: {names}.", 'Se borrarán, con las redes, los secretos y las configuraciones del proyecto: {names}.'],
+  downEffect: ["These will be removed, with the project's networks that nothing else uses: {names}.", 'Se borrarán, con las redes del proyecto que nada más usa: {names}.'],
   keepsData: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
   outage: ['{name} will be unavailable.', '{name} dejará de estar disponible.'],
   followsGit: ['Its next commit starts it again, unless you pause it or stop following it.', 'Su siguiente commit lo inicia de nuevo, salvo que lo pauses o dejes de seguirlo.'],
   working: ['In progress…', 'En curso…'],
   close: ['Close', 'Cerrar'],
   adoptEffect: ['You can then edit and roll back the project here. Containers that match its files keep running.', 'Después podrás editar y revertir el proyecto aquí. Los contenedores que coinciden con sus archivos siguen en ejecución.'],
+  needsFiles: ['{node} has no usable files of this project. Paste or drop them to adopt it, with its data.', '{node} no tiene archivos utilizables de este proyecto. Pégalos o suéltalos para adoptarlo, con sus datos.'],
+  provide: ['Provide the files', 'Aportar los archivos'],
   current: ['up to date', 'al día'],
   outdated: ['a newer image exists', 'existe una imagen más nueva'],
   local: ['not from a registry', 'no viene de un registro'],
@@ -42,12 +47,12 @@ export type ProjectAction = 'restart' | 'stop' | 'start' | 'remove' | 'adopt' | 
 export const actionLabel = (action: ProjectAction): string => msg(action);
 
 interface Props {
-  project: ProjectSummary;
+  project: Project;
   close: () => void;
 }
 
-function commandOf({ Name, Workloads = [] }: ProjectSummary, action: 'restart' | 'stop' | 'start' | 'remove', replicasOf: (id: string) => string | number): string {
-  if (action === 'remove') return `panal stack rm ${shellQuote(Name)}`;
+function commandOf({ Name, Kind, Workloads = [] }: ProjectSummary, action: 'restart' | 'stop' | 'start' | 'remove', replicasOf: (id: string) => string | number): string {
+  if (action === 'remove') return Kind === 'compose' ? `panal compose -p ${shellQuote(Name)} down` : `panal stack rm ${shellQuote(Name)}`;
   const services = Workloads.filter(({ Type }) => Type === 'service').map(({ ID, Name: name }) => (
     action === 'restart' ? `panal service update --force ${shellQuote(name)}` : `panal service scale ${shellQuote(name)}=${action === 'stop' ? 0 : replicasOf(ID)}`
   ));
@@ -58,14 +63,14 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   const { cluster } = useViewState();
   const [isWorking, setWorking] = useState(false);
   const [warned, setWarned] = useState<string[]>([]);
-  const { Name: name, Workloads = [], Git } = project;
+  const { Name: name, Kind, Workloads = [], Git } = project;
   const title = msg('of', { action: msg(action), name });
   const replicasOf = (id: string) => cluster.service(id)?.labels?.['panal.stopped-replicas'] ?? cluster.service(id)?.wanted ?? 0;
   const isEnding = action === 'stop' || action === 'remove';
   const execute = async () => {
     setWorking(true);
     const { Warnings = [] } = await callOrThrow<{ Warnings?: string[] }>(cluster.engine, project, action).finally(() => setWorking(false));
-    if (Warnings.length) return setWarned(Warnings);
+    if (Warnings.length && action !== 'remove') return setWarned(Warnings);
     if (action === 'remove') {
       setOperation(name, null);
       saveDraft(name, null);
@@ -76,7 +81,8 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   if (warned.length) {
     return <section class="steps" role="alert"><div class="title"><h3>{title}</h3><button type="button" class="quiet" onClick={close}>{msg('close')}</button></div>{warned.map((text) => <p key={text}>{text}</p>)}</section>;
   }
-  const effects = [msg(`${action}Effect`, { names: Workloads.map(({ Name }) => Name).join(', ') }), action === 'remove' && msg('keepsData'), isWorking && msg('working')];
+  const effect = action === 'remove' && Kind === 'compose' ? 'downEffect' : `${action}Effect` as const;
+  const effects = [msg(effect, { names: Workloads.map(({ Name }) => Name).join(', ') }), action === 'remove' && msg('keepsData'), isWorking && msg('working')];
   const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit')];
   return (
     <ConfirmForm
@@ -88,14 +94,17 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
 
 function Adoption({ project, close }: Props) {
   const { engine } = useViewState().cluster;
-  const preview = useLoad('preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { isOnce: true });
+  const source = useLoad('source', (signal) => callOrThrow<Source>(engine, project, 'source', {}, { signal }), { isOnce: true });
+  const needsFiles = Boolean(source.value?.NeedsFiles);
+  const preview = useLoad(Boolean(source.value) && !needsFiles && 'preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { isOnce: true });
   const title = msg('of', { action: msg('adopt'), name: project.Name });
+  const execute = () => Promise.resolve(needsFiles ? navigate(hrefOf('projects', project.key, 'source')) : void deploy(engine, project, {}));
   return (
     <ConfirmForm
-      title={title} effects={[msg('adoptEffect')]} command={`panal deploy -p ${shellQuote(project.Name)}`} submitLabel={title} isReady={Boolean(preview.value)}
-      execute={() => Promise.resolve(void deploy(engine, project, {}))} close={close}
+      title={title} effects={[needsFiles ? msg('needsFiles', { node: project.Node }) : msg('adoptEffect')]} command={`panal deploy -p ${shellQuote(project.Name)}`}
+      submitLabel={needsFiles ? msg('provide') : title} isReady={needsFiles || Boolean(preview.value)} execute={execute} close={close}
     >
-      <LoadState of={preview} />
+      {!needsFiles && <LoadState of={source.value ? preview : source} />}
       {preview.value && <Preview name={project.Name} preview={preview.value} />}
     </ConfirmForm>
   );

@@ -14,11 +14,13 @@ export const defaultFileName = 'compose.yaml';
 export const isYaml = (name: string): boolean => /\.ya?ml$/.test(name);
 const isComposeName = (name: string): boolean => /^(docker-)?compose\.ya?ml$/.test(name);
 
-/** Returns the source's files with the edits, followed by the new files. A new project starts with an empty one. */
+/** Returns the source's files with the edits, followed by the new files. Without stored files, the Compose file comes first, and starts empty. */
 export function filesOf({ Files: stored = [] }: Source, { files }: Draft): SourceFile[] {
   const edited = new Map(files.map((file) => [file.Name, file]));
   const all = [...new Map([...stored.map((file) => [file.Name, file] as const), ...edited]).values()];
-  return stored.length || all.some(({ Name }) => isComposeName(Name)) ? all : [{ Name: defaultFileName, Text: '' }, ...all];
+  if (stored.length) return all;
+  const main = all.find(({ Name }) => isComposeName(Name)) ?? { Name: defaultFileName, Text: '' };
+  return [main, ...all.filter((file) => file !== main)];
 }
 
 /** An edit keeps the version from which it has started, so that the daemon notices a change in the meantime. */

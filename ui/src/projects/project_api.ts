@@ -63,6 +63,8 @@ export interface Source {
   Files?: SourceFile[];
   Variables?: Record<string, string>;
   Directory?: string;
+  /** Compose runs the project, and the files on its node are absent or do not load. */
+  NeedsFiles?: boolean;
   /** A stack keeps no file, so its file is generated, and `Plan` has what that cannot express. */
   Exported?: boolean;
   Plan?: PlanEntry[];

@@ -48,7 +48,8 @@ function Services({ project: { Name, Git, Deployment, Sites = [], Workloads: ver
 function actionsOf({ Kind, State, Workloads: verdicts = [] }: Project): ProjectAction[] {
   const running: ProjectAction[] = State === 'stopped' ? [] : ['restart', 'stop'];
   const stopped: ProjectAction[] = verdicts.some((verdict) => verdict.State === 'stopped') ? ['start'] : [];
-  return verdicts.length ? [...running, ...stopped, 'images', Kind === 'compose' ? 'adopt' : 'remove'] : [];
+  const plain: ProjectAction[] = Kind === 'compose' ? ['adopt'] : [];
+  return verdicts.length ? [...running, ...stopped, ...plain, 'images', 'remove'] : [];
 }
 
 function Loaded({ project, pageKey, tab, error }: { project: Project; pageKey: string; tab: string; error: string | undefined }) {

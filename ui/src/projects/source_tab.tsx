@@ -14,7 +14,12 @@ const msg = defineMessages({
   incomplete: ['A stack file cannot express these settings, so deploying it will change them:', 'Un archivo de stack no puede expresar estos ajustes, así que cambiarán al desplegarlo:'],
   directory: ['The files are in {directory} on {node}.', 'Los archivos están en {directory} en {node}.'],
   git: ['This project follows Git. To change it, push to its repository.', 'Este proyecto sigue a Git. Para cambiarlo, haz push a su repositorio.'],
-  plain: ['To edit this project here, adopt it first. If files are missing, as after a deployment by Portainer, copy them to these paths on its node.', 'Para editar este proyecto aquí, adóptalo primero. Si faltan archivos, como tras un despliegue de Portainer, cópialos a estas rutas de su nodo.'],
+  plain: ['To edit this project here, adopt it first.', 'Para editar este proyecto aquí, adóptalo primero.'],
+  needsFiles: [
+    '{node} has no usable files of this project, as after a deployment by Portainer. To adopt it, provide its Compose file and its variables or .env, and deploy. Containers that match keep running.',
+    '{node} no tiene archivos utilizables de este proyecto, como tras un despliegue de Portainer. Para adoptarlo, aporta su archivo Compose y sus variables o su .env, y despliega. Los contenedores que coinciden siguen en ejecución.',
+  ],
+  savedIn: ['The files are saved in {directory}, from which the project was started, so paths such as ./data stay the same.', 'Los archivos se guardan en {directory}, desde donde se inició el proyecto, así que las rutas como ./data no cambian.'],
 });
 
 const ignore = () => undefined;
@@ -29,7 +34,8 @@ export function SourceTab({ project }: { project: ProjectSummary }) {
   const notes = (
     <>
       {source.Exported && <p class="muted">{msg(hasDraft(Name) ? 'kept' : 'exported')}</p>}
-      {source.Directory && <p class="muted small">{msg('directory', { directory: source.Directory, node: Node })}</p>}
+      {source.NeedsFiles && !Git && <p>{msg('needsFiles', { node: Node })}</p>}
+      {source.Directory && <p class="muted small">{msg(source.NeedsFiles ? 'savedIn' : 'directory', { directory: source.Directory, node: Node })}</p>}
       {source.Warnings?.map((text) => <p key={text} class="bad">{text}</p>)}
       {Boolean(source.Plan?.length) && (
         <section role="alert">
@@ -39,7 +45,7 @@ export function SourceTab({ project }: { project: ProjectSummary }) {
       )}
     </>
   );
-  if (Git || Kind === 'compose') {
+  if (Git || (Kind === 'compose' && !source.NeedsFiles)) {
     return (
       <div class="source">
         <Files files={source.Files ?? []} edited={[]} isReadOnly fault={undefined} jump={undefined} change={ignore} upload={ignore} />
