@@ -1,6 +1,9 @@
 // Shows the daemon's list of problems, which is the one that `panal doctor` prints. Its sentences are in English.
+import { useState } from 'preact/hooks';
+import { messageOf } from '../api/client';
 import { Age } from '../components/age';
 import { Command } from '../components/command';
+import { stackPath } from '../projects/project_api';
 import type { Cluster } from '../state/cluster';
 import type { Problem } from '../state/rows';
 import { defineMessages } from '../text/messages';
@@ -23,6 +26,7 @@ const msg = defineMessages({
   hint: ['hint', 'consejo'],
   runOn: ['Run on {node}:', 'Ejecuta en {node}:'],
   runOnManager: ['Run on a manager:', 'Ejecuta en un manager:'],
+  dismiss: ['Dismiss the failure', 'Descartar el fallo'],
   hidden: ['Run panal doctor for the details.', 'Ejecuta panal doctor para ver los detalles.'],
 });
 
@@ -53,6 +57,28 @@ export function problemNotices(cluster: Cluster, live: readonly Notice[]): Notic
   }]);
 }
 
+/** The button stays disabled until the daemon's next list omits the problem. */
+function DismissFailure({ cluster, stack }: { cluster: Cluster; stack: string }) {
+  const [isSent, setSent] = useState(false);
+  const [error, setError] = useState('');
+  const dismiss = () => {
+    setSent(true);
+    setError('');
+    cluster.engine.post(stackPath(stack, 'dismiss')).catch((cause: unknown) => {
+      setSent(false);
+      setError(messageOf(cause));
+    });
+  };
+  return (
+    <>
+      <p><button type="button" class="button" disabled={isSent} onClick={dismiss}>{msg('dismiss')}</button></p>
+      {error && <p class="bad" role="alert">{error}</p>}
+    </>
+  );
+}
+
+const failedStackOf = ({ kind, object = '' }: Problem): string => (kind === 'deployment-failed' ? object.slice('stack/'.length) : '');
+
 export function ProblemList({ cluster }: { cluster: Cluster }) {
   const problems = cluster.problems.value;
   if (!problems.length) return null;
@@ -64,6 +90,7 @@ export function ProblemList({ cluster }: { cluster: Cluster }) {
           <h4>{titleOf(problem)} <span class="muted small">{problem.hint ? msg('hint') : <Age since={problem.since} format={(t) => msg('since', { t })} />}</span></h4>
           <p>{problem.message ?? msg('hidden')}</p>
           {problem.fix && <p class="muted">{problem.fix}</p>}
+          {failedStackOf(problem) && cluster.rights.has('deploy') && <DismissFailure key={problem.since} cluster={cluster} stack={failedStackOf(problem)} />}
           {problem.commands && <p class="small">{problem.run_on ? msg('runOn', { node: problem.run_on }) : msg('runOnManager')}</p>}
           {problem.commands?.map((line) => <Command key={line} line={line} />)}
         </div>
