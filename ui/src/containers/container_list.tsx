@@ -16,6 +16,7 @@ export interface Container {
   Ports?: { IP?: string; PublicPort?: number; PrivatePort: number; Type: string }[] | null;
   Labels?: Record<string, string> | null;
   Mounts?: { Type?: string; Name?: string }[];
+  HostConfig?: { NetworkMode?: string };
   NetworkSettings?: { Networks?: Record<string, { NetworkID?: string }> };
   node: NodeRow;
 }

@@ -13,14 +13,14 @@ import { Log } from '../service/log';
 import { Shell } from '../service/shell';
 import { hrefOf, projectKey } from '../state/addresses';
 import type { NodeRow } from '../state/rows';
-import { refreshAfter, useResource } from '../state/use_resource';
+import { isPending, refreshAfter, useResource } from '../state/use_resource';
 import { needsAttention } from '../state/verdict';
 import { useViewState } from '../state/view_state';
 import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { formatMemory } from '../text/sizes';
-import { ContainerPorts, labels } from './container_list';
+import { type Container, ContainerPorts, containerName, labels } from './container_list';
 
 const msg = defineMessages({
   containers: ['Containers', 'Contenedores'],
@@ -54,6 +54,11 @@ const msg = defineMessages({
   startEffect: ['The container will start.', 'El contenedor se iniciará.'],
   stopEffect: ['The container will stop. Its files are kept.', 'El contenedor se detendrá. Sus archivos se conservan.'],
   restartEffect: ['The container will be briefly unavailable.', 'El contenedor no estará disponible por un momento.'],
+  stopSharers: ['These use its network, and will have none: {names}.', 'Estos usan su red, y se quedarán sin ella: {names}.'],
+  restartSharers: [
+    'These use its network, and will lose it until they restart too: {names}. Those with a restart policy do so by themselves.',
+    'Estos usan su red, y la perderán hasta que también se reinicien: {names}. Los que tienen política de reinicio lo hacen solos.',
+  ],
   rmEffect: ['The container will be removed, along with any data that is not in a volume.', 'El contenedor se borrará, junto con los datos que no estén en un volumen.'],
 });
 
@@ -114,13 +119,28 @@ function Overview({ container, node }: { container: Inspected; node: NodeRow }) 
 
 type ContainerAction = 'start' | 'stop' | 'restart' | 'rm';
 
+/** The network mode names the other container by its name, its ID or a prefix of that. */
+function sharesNetwork({ HostConfig }: Container, id: string, name: string): boolean {
+  const [kind, owner] = HostConfig?.NetworkMode?.split(':') ?? [];
+  return kind === 'container' && Boolean(owner) && (owner === name || id.startsWith(owner ?? ''));
+}
+
 function ActionForm({ action, container: { Id, Name }, node, close }: { action: ContainerAction; container: Inspected; node: NodeRow; close: () => void }) {
   const { cluster } = useViewState();
   const name = Name.replace('/', '');
   const title = `${msg(action)} ${name}`;
   const execute = () => (action === 'rm' ? cluster.engine.del(`/containers/${Id}`).then(() => navigate('#/containers')) : cluster.engine.post(cluster.pathOn(node.id, `/containers/${Id}/${action}`)));
   const command = ['panal', action, ...(cluster.isLocal(node.id) ? [] : ['--node', shellQuote(node.name)]), shellQuote(name)].join(' ');
-  return <ConfirmForm title={title} effects={[msg(`${action}Effect`)]} command={command} submitLabel={title} execute={() => refreshAfter(execute())} close={close} />;
+  const interrupts = action === 'stop' || action === 'restart';
+  const running = useResource<Container[]>(interrupts && cluster.pathOn(node.id, '/containers/json'), { isOnce: true });
+  const names = running.value?.filter((other) => sharesNetwork(other, Id, name)).map(containerName).sort().join(', ');
+  const warnings = interrupts && names ? [msg(`${action}Sharers`, { names })] : [];
+  return (
+    <ConfirmForm
+      title={title} effects={[msg(`${action}Effect`)]} warnings={running.error ? [running.error] : warnings} command={command} submitLabel={title} isReady={!interrupts || !isPending(running)}
+      execute={() => refreshAfter(execute())} close={close}
+    />
+  );
 }
 
 function scopeOf(name: string, all: Record<string, string>): Scope {
