@@ -49,6 +49,18 @@ static bool lacks_local_objects(const Store& store, const std::string& node_id, 
          is_new_swarm_of(store, node_id);
 }
 
+// Whether the node is creating or joining a swarm, and has none of its state yet.
+bool ObjectStore::awaits_swarm() const {
+  return swarm_.state().phase == membership::Phase::kEntering && (!store() || store()->nodes.empty());
+}
+
+// The node's own objects count until those of a swarm replace them. Otherwise, the users and the web UI would
+// seem removed for a moment, and the request that creates the swarm would lose its connection.
+bool ObjectStore::uses_local_objects() const {
+  if (!swarm_.is_member() || awaits_swarm()) return true;
+  return store() && lacks_local_objects(*store(), swarm_.node_id(), local_table());
+}
+
 // A node that has joined must never hand over, even as the last one, because its users would gain access.
 bool ObjectStore::is_hand_over_due() const {
   if (local_table().empty() || !store() || !is_new_swarm_of(*store(), swarm_.node_id())) return false;
@@ -83,7 +95,7 @@ Task<void> ObjectStore::convert_documents() {
 
 bool ObjectStore::is_leader() const {
   const ManagerPtr manager = swarm_.manager();
-  return manager ? manager->is_leader() : !swarm_.is_member();
+  return manager ? manager->is_leader() && !awaits_swarm() : !swarm_.is_member();
 }
 
 Result<> ObjectStore::check_is_leader() const {
@@ -118,15 +130,12 @@ Task<void> ObjectStore::wait(Duration timeout, CancelToken& stop) {
 const ObjectTable& ObjectStore::local_table() const { return local_ ? local_->table() : kNoObjects; }
 
 const ObjectTable& ObjectStore::table() const {
-  if (!swarm_.is_member()) return local_table();
-  if (!store()) return kNoObjects;
-  // The users stay valid while one of them creates the swarm.
-  return lacks_local_objects(*store(), swarm_.node_id(), local_table()) ? local_table()
-                                                                        : store()->object_table();
+  if (uses_local_objects()) return local_table();
+  return store() ? store()->object_table() : kNoObjects;
 }
 
 const ObjectTable& ObjectStore::dormant_table() const {
-  return swarm_.is_member() && !is_hand_over_due() ? local_table() : kNoObjects;
+  return uses_local_objects() || is_hand_over_due() ? kNoObjects : local_table();
 }
 
 Task<Result<>> ObjectStore::write_locally(ObjectChanges changes) {

@@ -18,8 +18,6 @@ class ObjectStore {
 
   // Whether this node does the work: it is the leader, or in no swarm.
   bool is_leader() const;
-  // Whether the node is creating or joining a swarm. An empty table then says nothing about the objects.
-  bool is_entering_swarm() const { return swarm_.state().phase == membership::Phase::kEntering; }
   // For an object that only the leader writes.
   Result<> check_is_leader() const;
   // Whether the swarm or the single host only rehearses a restore. A worker does not know.
@@ -57,6 +55,8 @@ class ObjectStore {
 
  private:
   const ObjectTable& local_table() const;
+  bool awaits_swarm() const;
+  bool uses_local_objects() const;
   bool is_hand_over_due() const;
   Task<Result<>> hand_over();
   Task<void> convert_documents();

@@ -11,8 +11,6 @@ static constexpr Duration kUserPollInterval = 2s;
 
 Task<void> UserDirectory::watch(CancelToken& stop, std::function<void()> on_change) {
   for (; !stop.is_cancelled(); co_await objects_.wait(kUserPollInterval, stop)) {
-    // The request that creates a swarm must keep its connection.
-    if (objects_.is_entering_swarm()) continue;
     abort_outdated_sessions();
     on_change();
   }

@@ -94,6 +94,14 @@ class SingleServerTest(LoginCase):
         self.assertIsNone(browser.whoami())
         browser.log_in("admin").expect()
 
+    def test_a_browser_keeps_its_connections_while_it_creates_the_swarm(self):
+        browser = self.enable()
+        events = self.opened(browser.socket("/engine/events"))
+        browser.request("POST", "/engine/swarm/init", {"ListenAddr": "0.0.0.0", "AdvertiseAddr": self.cluster.address(1)}).expect()
+        browser.request("POST", "/engine/volumes/create", {"Name": "still-open"}).expect(201)
+        events.read_until(b"still-open")
+        self.assertNotIn("stopped serving the web UI", self.cluster.host(1).engine_log(500))
+
     def test_what_ends_a_login_closes_its_terminal(self):
         self.docker("run", "-d", "--name", "box", "--stop-signal", "KILL", "alpine", "sleep", "999").check()
         bystander = self.opened(self.enable().terminal("box"))
