@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "base/shell_words.h"
+#include "swarm/http_ingress/reserved_host.h"
 #include "swarm/http_ingress/traefik_instance.h"
 
 namespace panal {
@@ -159,6 +160,13 @@ static std::string describe_working_route(const RouteReport& route) {
                      route.serving_nodes, route.expected_nodes);
 }
 
+// The error of a proxy already explains why it does not serve. The web UI has its own port, and works without
+// its route, which only redirects.
+static bool awaits_proxy(const RouteReport& route, const IngressReport& ingress) {
+  if (!ingress.knows_proxies || !ingress.proxy_errors.empty()) return false;
+  return route.error.empty() && route.serving_nodes == 0 && route.label != kReservedHostLabel;
+}
+
 void check_http_ingress(const IngressReport& ingress, WallTime now, DoctorReport& report) {
   std::set<std::string> failing_services;
   for (const Problem& problem : report.problems)
@@ -170,9 +178,7 @@ void check_http_ingress(const IngressReport& ingress, WallTime now, DoctorReport
   std::set<std::string> failed_hosts;
   for (const RouteReport* entry : list_checked_routes(ingress)) {
     const RouteReport& route = *entry;
-    // The error of a proxy already explains why it does not serve.
-    const bool is_unserved = route.error.empty() && route.serving_nodes == 0 && ingress.knows_proxies &&
-                             ingress.proxy_errors.empty();
+    const bool is_unserved = awaits_proxy(route, ingress);
     const bool has_failed = is_unserved || (!route.error.empty() && !route.is_rejected);
     if (has_failed && failed_labels.emplace(route.node, route.service, route.label).second) {
       Problem problem = route_problem(route, is_unserved ? "no node serves it yet" : route.error);

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "swarm/http_ingress/reserved_host.h"
+
 namespace panal {
 
 TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate") {
@@ -43,6 +45,11 @@ TEST_CASE("doctor: a route is a problem without a task, a proxy or a certificate
     CHECK(objects() == "route/shop/panal.ingress;");
     ingress.proxy_errors = {{"a", "port 80 is in use"}};
     CHECK(objects() == "proxy/a;");
+  }
+  SUBCASE("the web UI does not wait for its redirect") {
+    route.label = kReservedHostLabel;
+    route.serving_nodes = 0;
+    CHECK(objects() == "");
   }
   SUBCASE("an imported certificate") {
     route.certificate = "imported";
