@@ -140,6 +140,8 @@ class BrowserTest(ProjectCase):
         self.assertEqual(deployer.deploy(Files=files(compose_yaml=text, web_env="A=1", key_txt="key"), Swarm=True), "succeeded")
         exported = deployer.check("source")
         self.assertEqual((exported["Exported"], exported["Plan"], deployer.rows()["shop"]["Deployment"]["User"]), (True, [], "ci"))
+        self.assertEqual(deployer.check("preview", Files=exported["Files"])["Warnings"], [])
+        self.assertIn('version: "3.13"', self.panal("stack", "export", "shop").check().out)
         self.assertEqual(deployer.deploy(Pull=True), "succeeded")
         deployer.check("stop")
         deployer.wait_for_state("stopped")
@@ -147,6 +149,46 @@ class BrowserTest(ProjectCase):
 
 
 class SingleServerTest(GitCase):
+    def test_a_project_without_its_files_keeps_its_data(self):
+        def text(*volumes, command="sleep 999"):
+            return compose_file({"volumes": {"db": {}}}, web=service(command, volumes=list(volumes), hostname="${NAME}"))
+
+        browser, home = Browser(self.manager.api), Copy(self.manager, "/home/user/compose/7")
+        mounts = ("./data:/data", "${MEDIA:-./media}:/media:ro", "db:/db")
+        variables = "NAME=one\nMEDIA=./films"
+        for name, content in {"docker-compose.yml": text(*mounts), "stack.env": variables, "data/orders": "42", "films/first": "1"}.items():
+            home.write(name, content)
+        for project in ("shop", "old"):
+            home.panal("compose", "-p", project, "--env-file", "stack.env", "up", "-d").check()
+        self.manager.exec("shop-web-1", "sh", "-c", "echo rows > /db/table").check()
+        os.remove(home.path("stack.env"))
+        self.assertEqual((browser.check("source")["NeedsFiles"], list(browser.files())), (True, ["docker-compose.yml"]))
+        os.remove(home.path("docker-compose.yml"))
+        Copy(self.manager, "/home/user").describe(other=service())
+        self.assertEqual(browser.check("source"), {"NeedsFiles": True, "Directory": home.directory})
+
+        before = runs(self.manager)
+        browser.check("remove", "old")
+        self.assertEqual((containers(self.manager, "old"), runs(self.manager), home.read("data/orders")), ({}, before, "42"))
+        self.assertEqual([self.manager.api("GET", path).status for path in ("/networks/old_default", "/volumes/old_db")], [404, 200])
+
+        wrong = files(compose_yaml=text("./other:/data", mounts[1]), _env="NAME=one")
+        asked = [question.split()[7] for question in browser.check("preview", Files=wrong)["Questions"] if "starts with nothing" in question]
+        self.assertEqual(asked, ["/data,", "/db,", "/media,"])
+
+        def deploy(pasted):
+            accepted = []
+            while questions := (result := browser.check("deploy", Files=pasted, Accepted=accepted)).get("Questions"):
+                self.assertNotIn("starts with nothing", str(questions))
+                accepted += questions
+            path = "/panal/stacks/shop/deployments/" + result["Deployment"]
+            self.wait(lambda: browser.api("GET", path).expect().json["Result"] != "open", "the deployment ends")
+            return browser.api("GET", path).json["Result"], self.manager.exec("shop-web-1", "cat", "/data/orders", "/media/first", "/db/table").line
+
+        self.assertEqual(deploy(files(compose_yaml=text(*mounts, command="false"), _env=variables)), ("restored", "421rows"))
+        self.assertEqual(deploy(files(compose_yaml=text(*mounts), _env=variables)), ("succeeded", "421rows"))
+        self.assertEqual(set(browser.files()), {"compose.yaml", ".env", "films/first"})
+
     def test_a_first_project_outlasts_its_tab_and_a_followed_one_is_read_only(self):
         browser = Browser(self.manager.api)
         gate = {**service(), "image": "gated", "build": "."}
