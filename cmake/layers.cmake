@@ -45,7 +45,7 @@ set(engine_headers base/json.h base/log.h base/task.h base/text.h model/containe
 # build can skip the rest. It holds each file that has a _test.cc, and the files listed here. Add a file if `unit` lacks its symbols.
 set(unit_tested_sources src/api/query_parameters.cc src/daemon/config/unsupported.cc src/daemon/config/setting_table.cc src/daemon/config/validation.cc src/daemon/config/runtimes.cc
     src/migration/inventory.cc src/migration/journal.cc src/migration/obstacles.cc src/migration/report.cc src/migration/tree_copy.cc
-    src/cli/http_ingress/traefik_file_template.cc src/cli/http_ingress/traefik_listeners.cc src/cli/options/network.cc)
+    src/cli/http_ingress/traefik_file_template.cc src/cli/http_ingress/traefik_listeners.cc src/cli/options/network.cc src/daemon/web/relay_stream.cc)
 foreach(layer builder api client migration cli daemon)
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src/${layer}/*_test.cc)
   foreach(test ${tests})

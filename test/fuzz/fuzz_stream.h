@@ -1,4 +1,5 @@
-// A Stream that delivers the fuzzer's input in chunks and then reports end of file. It discards all writes.
+// A Stream that delivers the fuzzer's input in chunks and then reports end of file. It keeps the start of
+// what is written.
 #pragma once
 #include "fuzz.h"
 #include "io/stream.h"
@@ -21,6 +22,7 @@ class FuzzStream final : public Stream {
   Task<Result<>> write(std::string_view data) override {
     co_await loop_.yield();
     if (closed_) co_return fail(Code::kCancelled, "closed");
+    if (written_ < kKeptOutputBytes) output_ += data.substr(0, kKeptOutputBytes - written_);
     written_ += data.size();
     co_return Result<>{};
   }
@@ -33,10 +35,13 @@ class FuzzStream final : public Stream {
     closed_event_.notify(loop_);
   }
   size_t written() const { return written_; }
+  const std::string& output() const { return output_; }
 
  private:
+  static constexpr size_t kKeptOutputBytes = 16 << 10;
+
   Loop& loop_;
-  std::string input_;
+  std::string input_, output_;
   size_t chunk_size_, position_ = 0, written_ = 0;
   bool closed_ = false;
   Event closed_event_;

@@ -4,7 +4,8 @@
 
 #include <algorithm>
 
-#include "api/api.h"
+#include "base/json.h"
+#include "base/text.h"
 #include "io/websocket.h"
 #include "web/request_guard.h"
 
@@ -145,7 +146,7 @@ Task<void> RelayStream::finish() {
   if (is_streaming_ && parser_.finish() && co_await send_response() && has_response_ended_) co_return;
   if (is_streaming_) co_return http_.abort();
   const Error error = invalid_response().error();
-  co_await http_.reply(http_status(error.code), error_json(error.message));
+  co_await http_.reply(http_status(error.code), dump(JsonObject{{"message", error.message}}) + "\n");
 }
 
 }  // namespace panal::web
