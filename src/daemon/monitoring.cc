@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "daemon/host_facts.h"
 #include "sys/diagnostics/socket_probes.h"
+#include "sys/loop/all_addresses.h"
 #include "sys/tls/openssl_crypto.h"
 
 namespace panal {
@@ -57,16 +58,13 @@ Task<HostFacts> Monitoring::collect_facts() {
 Task<Result<>> Monitoring::listen() {
   CO_TRY(const HostPort address, parse_listen_address("metrics-addr", options_.metrics_addr));
   std::vector<std::string> hosts = {address.host};
-  if (address.host.empty()) {
-    hosts = {"::", "0.0.0.0"};
-  } else if (!is_ip(address.host)) {
+  if (!address.host.empty() && !is_ip(address.host)) {
     CO_TRY(hosts, co_await blocking(loop_, [&address] { return resolve_host(address.host); }, Lane::kRemote));
     std::ranges::stable_partition(hosts, [](const std::string& host) { return !host.contains(':'); });
   }
 
-  auto listener = listen_tcp(hosts.front(), address.port);
-  // A host without IPv6 cannot bind "::", so the second attempt uses "0.0.0.0".
-  if (!listener && address.host.empty()) listener = listen_tcp(hosts.back(), address.port);
+  auto listener =
+      address.host.empty() ? listen_on_all_addresses(address.port) : listen_tcp(hosts.front(), address.port);
   if (!listener) co_return fail(listener.error());
   if (stop_.is_cancelled()) co_return Result<>{};
   metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "io/user_certificates.h"
 #include "model/private_swarm.h"
+#include "sys/loop/all_addresses.h"
 #include "sys/network/host_addresses.h"
 
 namespace panal {
@@ -54,9 +55,9 @@ Result<> UserListener::serve(const UserDocument& users) {
     return {};
 
   Result<Fd> socket;
-  if (!is_listening_) socket = listen_tcp(address_.host.empty() ? "::" : address_.host, address_.port);
-  // A host without IPv6 cannot bind "::".
-  if (!socket && address_.host.empty()) socket = listen_tcp("0.0.0.0", address_.port);
+  if (!is_listening_)
+    socket = address_.host.empty() ? listen_on_all_addresses(address_.port)
+                                   : listen_tcp(address_.host, address_.port);
   if (!socket) return fail(socket.error());
   TRY(const KeyPair pair,
       deps_.user_certificates->issue_server({users.ca_certificate, users.ca_key}, names, now));

@@ -5,6 +5,7 @@
 #include "agent/http_ingress/node_ingress.h"
 #include "api/http_ingress/report.h"
 #include "base/log.h"
+#include "sys/loop/all_addresses.h"
 #include "sys/tls/openssl_login_crypto.h"
 
 namespace panal::web {
@@ -71,12 +72,6 @@ Result<> WebListener::update_tls(const login::WebSettings& settings) {
   server_.set_tls(std::move(tls));
   certificates_ = settings.certificate + trusted.chain;
   return {};
-}
-
-// A host without IPv6 cannot bind "::".
-static Result<Fd> listen_on_all_addresses(uint16_t port) {
-  Result<Fd> socket = listen_tcp("::", port);
-  return socket ? std::move(socket) : listen_tcp("0.0.0.0", port);
 }
 
 Result<> WebListener::check_port(uint16_t port) const {
