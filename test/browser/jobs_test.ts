@@ -38,9 +38,23 @@ const shopFile = `services:
 volumes: {orders: {}}
 `;
 
+const notesFile = `services:
+  web:
+    image: saludos:\${TAG}
+    volumes: ["./data:/data"]
+    deploy: {update_config: {monitor: 1s}}
+`;
+
+const torrentFile = `services:
+  vpn: {image: "saludos:1", stop_signal: KILL}
+  client: {image: "saludos:1", stop_signal: KILL, command: [sleep, "9999"], network_mode: "service:vpn", volumes: ["downloads:/downloads"]}
+volumes: {downloads: {}}
+`;
+
+const quickFile = (image: string) => `services:\n  web:\n    image: ${image}\n    deploy: {update_config: {monitor: 1s}}\n`;
+
 const receiver = `
 require('node:http').createServer((_, response) => response.end()).listen(8099, '127.0.0.1');
-process.stdin.on('end', () => process.exit()).resume();
 `;
 
 const link = (page: Page, name: string) => page.getByRole('link', { name, exact: true }).first().click();
@@ -62,6 +76,16 @@ async function outcome(page: Page, title: string): Promise<string> {
   assert.ok(text.startsWith(title), text);
   await steps.getByRole('button', { name: 'Close' }).click();
   return text;
+}
+
+/** Only a drop that the browser itself makes can have a directory. */
+async function dropOnEditor(page: Page, path: string): Promise<void> {
+  const { x, y } = await editor(page).boundingBox() ?? assert.fail();
+  const session = await page.context().newCDPSession(page);
+  for (const type of ['dragEnter', 'dragOver', 'drop'] as const) {
+    await session.send('Input.dispatchDragEvent', { type, x: x + 8, y: y + 8, data: { items: [], files: [path], dragOperationsMask: 1 } });
+  }
+  await session.detach();
 }
 
 async function signIn(page: Page, user: string, secret: string): Promise<void> {
@@ -122,6 +146,13 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await link(page, project);
     await openTab(page, tab);
   };
+  /** Portainer runs Compose in a container, so the node has the project's data, but not its files. */
+  const startLikePortainer = (project: string, text: string) => {
+    const directory = `${server.directory}/compose/${project}`;
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(`${directory}/docker-compose.yml`, text);
+    return server.on(far, `cd ${directory}; echo TAG=1 > stack.env; panal compose --env-file stack.env up -d 2>&1; rm docker-compose.yml stack.env`);
+  };
   const expectShop = (version: string) => waitUntil(
     `version ${version} is served over HTTPS`,
     () => server.on('node1', `cd ${server.directory}; panal ingress ca > ca.pem; curl -s --noproxy '*' --cacert ca.pem --resolve shop.example.org:443:127.0.0.1 https://shop.example.org/`),
@@ -176,6 +207,22 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await click(page, 'Search the history');
     await page.locator('.has-dates li', { hasText: 'order (42) was lost' }).waitFor();
     assert.equal(await lines.count(), 1);
+
+    // A page does not separate lines that were logged at the same time, so the second batch waits for the first.
+    const logVisits = (first: number, last: number) => server.on(far, `seq -f 'visit %g' ${first} ${last} | panal exec -i blog-web-1 sh -c 'cat > /proc/1/fd/1'`);
+    await logVisits(0, 99);
+    await waitUntil('they are logged', () => server.on(far, 'panal logs blog-web-1'), (text) => text.includes('visit 99'));
+    await logVisits(100, 599);
+    await waitUntil('they are logged', () => server.on(far, 'panal logs --tail 5 blog-web-1'), (text) => text.includes('visit 599'));
+    await page.getByRole('searchbox', { name: 'Search the logs' }).fill('visit');
+    const expectVisits = (first: number, count: number) => waitUntil(
+      `the page starts with visit ${first}`, () => lines.allTextContents(), (all) => all.length === count && all.every((text, i) => text.endsWith(`visit ${first + i}`)),
+    );
+    await expectVisits(100, 500);
+    await click(page, 'Earlier lines');
+    await expectVisits(0, 100);
+    await click(page, 'Later lines');
+    await expectVisits(100, 500);
   });
 
   step('see why something failed', async (page) => {
@@ -328,6 +375,42 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     assert.equal(await startedAt('blog-web-1'), before);
   });
 
+  step('adopt a project whose files the node lacks, from a dropped directory', async (page) => {
+    await startLikePortainer('notes', notesFile);
+    await server.on(far, "panal exec notes-web-1 sh -c 'echo milk > /data/list'");
+    const [before, copy] = [await startedAt('notes-web-1'), `${server.directory}/laptop`];
+    mkdirSync(`${copy}/docs`, { recursive: true });
+    for (const [file, text] of [['docker-compose.yml', notesFile], ['.env', 'TAG=1\n'], ['docs/readme', 'notes']] as const) writeFileSync(`${copy}/${file}`, text);
+    await openProject(page, 'notes', 'Services');
+    await click(page, 'Adopt');
+    await click(page, 'Provide the files');
+    await page.getByText('paths such as ./data stay the same').waitFor();
+    await dropOnEditor(page, copy);
+    await editor(page).getByText('./data:/data').waitFor();
+    await page.getByText(`write ${server.directory}/compose/notes/docs/readme`).waitFor();
+    await click(page, 'Deploy notes');
+    await click(page, 'Continue');
+    await outcome(page, 'Deployed');
+    await page.getByText(`Project on ${far}`).waitFor();
+    assert.deepEqual([await startedAt('notes-web-1'), await server.on(far, 'panal exec notes-web-1 cat /data/list')], [before, 'milk']);
+  });
+
+  step('see who shares the network of a container, and remove a project that is not adopted', async (page) => {
+    await startLikePortainer('torrent', torrentFile);
+    await openProject(page, 'torrent', 'Services');
+    await link(page, 'torrent-vpn-1');
+    await heading(page, 'torrent-vpn-1');
+    for (const action of ['Stop', 'Restart']) {
+      await click(page, action);
+      await page.getByRole('form', { name: action }).getByText(/use its network.*: torrent-client-1\./).waitFor();
+    }
+    await link(page, 'torrent');
+    await click(page, 'Remove');
+    await page.getByText('panal compose -p torrent down').waitFor();
+    await confirm(page);
+    assert.equal(await server.on(far, "panal ps -aq -f name=torrent; panal network ls -q -f name=torrent; panal volume ls -q -f name=torrent"), 'torrent_downloads');
+  });
+
   step('add a node', async (page) => {
     await link(page, 'Nodes');
     await click(page, 'Add a node');
@@ -375,7 +458,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await link(deployer, 'New project');
       await deployer.getByLabel('Name').fill('api');
       await server.on('node1', 'panal tag saludos:1 api-web:1');
-      await fillEditor(deployer, 'services:\n  web:\n    image: api-web:1\n    deploy: {update_config: {monitor: 1s}}\n');
+      await fillEditor(deployer, quickFile('api-web:1'));
       await click(deployer, 'Deploy api');
       await outcome(deployer, 'Deployed');
       assert.deepEqual(await visitTabs(deployer), ['Services', 'Logs', 'Usage', 'Events', 'Source', 'Revisions']);
@@ -386,6 +469,25 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await link(deployer, 'Projects');
       await heading(deployer, 'Healthy');
       await waitUntil('only its own', () => deployer.locator('a.name').allInnerTexts(), (all) => all.join() === 'api');
+    });
+    if (!isSwarm) await inOtherBrowser(page, await invite('eva', 'read', 'api'), {}, async (reader) => {
+      await acceptInvitation(reader);
+      await waitUntil('only its own', () => reader.locator('a.name').allInnerTexts(), (all) => all.join() === 'api');
+      await link(reader, 'api');
+      await heading(reader, 'api');
+      assert.deepEqual(await visitTabs(reader), ['Services', 'Logs', 'Usage', 'Events', 'Revisions']);
+      assert.equal(await reader.locator('.page-actions button').count(), 0);
+      await openTab(reader, 'Services');
+      await link(reader, 'api_web');
+      await heading(reader, 'api_web');
+      assert.deepEqual(await visitTabs(reader), ['Overview', 'Logs', 'Usage', 'Events']);
+      await openTab(reader, 'Logs');
+      await reader.getByText('listens on port 3000').waitFor();
+      for (const title of ['Storage', 'Settings']) {
+        await link(reader, title);
+        await heading(reader, title);
+        await visitTabs(reader);
+      }
     });
     await openTab(page, 'Audit log');
     await row(page, 'ana').first().waitFor();
@@ -411,6 +513,38 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
   });
 
   if (!isSwarm) {
+    step('dismiss a first deployment that has failed', async (page) => {
+      await goTo(page, '#/new');
+      await page.getByLabel('Name').fill('broken');
+      await fillEditor(page, quickFile('saludos:3'));
+      await click(page, 'Deploy broken');
+      await outcome(page, 'The deployment was undone');
+      await link(page, 'Projects');
+      await page.locator('.notice', { hasText: 'Stack broken' }).click();
+      const problem = page.locator('.problems .reason', { hasText: 'Stack broken' });
+      await problem.getByRole('button', { name: 'Dismiss the failure' }).press('Enter');
+      await problem.waitFor({ state: 'detached' });
+    });
+
+    step('pull and deploy a newer image', async (page) => {
+      const [image, config] = ['127.0.0.1:5000/news:latest', `${server.directory}/registry.yml`];
+      const publish = (version: string) => server.on('node1', `panal tag saludos:${version} ${image}; panal push ${image}; panal rmi ${image}`);
+      writeFileSync(config, JSON.stringify({ version: '0.1', storage: { inmemory: {} }, http: { addr: '127.0.0.1:5000' } }));
+      server.spawn('sh', '-c', `exec docker-registry serve ${config} > /dev/null 2>&1`);
+      await server.on('node1', "curl -s --noproxy '*' --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:5000/v2/");
+      await publish('1');
+      mkdirSync(`${server.directory}/news`);
+      writeFileSync(`${server.directory}/news/compose.yaml`, quickFile(image));
+      await server.on('node1', `cd ${server.directory}/news; panal deploy 2>&1`);
+      await publish('2');
+      await openProject(page, 'news', 'Services');
+      await click(page, 'Check images');
+      await page.getByText('a newer image exists').waitFor();
+      await click(page, 'Pull and deploy');
+      await outcome(page, 'Deployed');
+      assert.equal(await server.on('node1', "panal inspect -f '{{.Image}}' news-web-1"), await server.on('node1', "panal inspect -f '{{.Id}}' saludos:2"));
+    });
+
     step('an account gets a new password and a second factor', async (page) => {
       const newPassword = `${password} staple`;
       await link(page, 'Account of admin');
@@ -452,7 +586,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
   step('a project follows Git, and is read-only', async (page) => {
     const repository = `${server.directory}/wiki`;
     mkdirSync(repository);
-    writeFileSync(`${repository}/compose.yaml`, 'services:\n  web:\n    image: saludos:1\n    deploy: {update_config: {monitor: 1s}}\n');
+    writeFileSync(`${repository}/compose.yaml`, quickFile('saludos:1'));
     server.spawn('git', 'daemon', '--listen=127.0.0.1', '--export-all', `--base-path=${server.directory}`, repository);
     const commit = await server.on('node1', `cd ${repository}; git init -q; git add .; git -c user.name=test -c user.email=test@example.org commit -qm wiki; git rev-parse --short=7 HEAD`);
     await goTo(page, '#/new/git');

@@ -29,7 +29,6 @@ net.createServer((outer) => {
   const inner = net.connect({ port: 7263, host: '127.0.0.1', noDelay: true });
   for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to);
 }).listen(process.argv[1], () => console.log('listening'));
-process.stdin.on('end', () => process.exit()).resume();
 `;
 
 const run = async (...args: string[]): Promise<string> => (await promisify(execFile)(panal, args, { timeout: 600_000, killSignal: 'SIGKILL' })).stdout.trim();
@@ -40,7 +39,8 @@ export async function startServer(name: string, managers: number, workers: numbe
   const on = (node: string, line: string) => run('lab', '--name', name, 'exec', node, 'sh', '-ec', line);
   const children: ReturnType<typeof spawn>[] = [];
   const start = (...command: string[]) => {
-    const child = spawn(panal, ['lab', '--name', name, 'exec', 'node1', ...command], { stdio: ['pipe', 'pipe', 'inherit'] });
+    // A signal to the client does not reach the program, so it ends with the client's input.
+    const child = spawn(panal, ['lab', '--name', name, 'exec', 'node1', 'sh', '-c', '"$@" & read -r _; kill $!', 'sh', ...command], { stdio: ['pipe', 'pipe', 'inherit'] });
     children.push(child);
     return child;
   };
