@@ -4,15 +4,18 @@ import base64
 import hashlib
 import json
 import os
+import subprocess
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
+import net
 from case import OwnClusterCase
 from cluster import CLIENT, OTHER_CLIENT
 from lab import until
 from login.browser import PASSWORD, PORT, Browser, invitation_in, totp_code
 from panal_cli import panal
+from talk import LONGEST_WAIT, SLOW
 
 
 class LoginCase(OwnClusterCase):
@@ -97,7 +100,24 @@ class SingleServerTest(LoginCase):
     def test_a_browser_keeps_its_connections_while_it_creates_the_swarm(self):
         browser = self.enable()
         events = self.opened(browser.socket("/engine/events"))
-        browser.request("POST", "/engine/swarm/init", {"ListenAddr": "0.0.0.0", "AdvertiseAddr": self.cluster.address(1)}).expect()
+        options = {"ListenAddr": "0.0.0.0", "AdvertiseAddr": self.cluster.address(1)}
+
+        # An external CA that does not respond holds the creation, while the daemon checks its users every two seconds.
+        ca = self.enterContext(net.make_socket(self.cluster.switch, netns="host"))
+        ca.settimeout(LONGEST_WAIT * SLOW)
+        ca.bind((CLIENT, 0))
+        ca.listen()
+        root = subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "/dev/null", "-days", "3650",
+                               "-subj", "/CN=root"], capture_output=True, text=True, check=True).stdout
+        config = {"SigningCACert": root, "ExternalCAs": [{"Protocol": "cfssl", "URL": f"https://{CLIENT}:{ca.getsockname()[1]}", "CACert": root}]}
+        with ThreadPoolExecutor() as pool:
+            held = pool.submit(browser.request, "POST", "/engine/swarm/init", {**options, "Spec": {"CAConfig": config}})
+            with ca.accept()[0]:
+                time.sleep(2.5)
+                self.assertTrue(Browser(self.cluster).is_served())
+            self.assertGreaterEqual(held.result().status, 400)
+
+        browser.request("POST", "/engine/swarm/init", options).expect()
         browser.request("POST", "/engine/volumes/create", {"Name": "still-open"}).expect(201)
         events.read_until(b"still-open")
         self.assertNotIn("stopped serving the web UI", self.cluster.host(1).engine_log(500))
