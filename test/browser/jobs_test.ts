@@ -202,7 +202,7 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     const lines = page.locator('.whole-log li');
     await lines.getByText('listens on port 3000').waitFor();
     await page.getByRole('searchbox', { name: 'Search the logs' }).fill('ORDER (42)');
-    await waitUntil('one line matches', () => lines.allInnerTexts(), (all) => all.length === 1 && /blog-web-1\s+order \(42\) was lost/.test(all.join()));
+    await waitUntil('one line matches', () => lines.allInnerTexts(), (all) => all.length === 1 && /\sweb-1\s+order \(42\) was lost/.test(all.join()));
     await server.on(far, `cd ${server.directory}/blog; panal compose up -d --force-recreate web 2>&1`);
     await click(page, 'Search the history');
     await page.locator('.has-dates li', { hasText: 'order (42) was lost' }).waitFor();

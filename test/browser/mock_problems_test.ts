@@ -27,6 +27,12 @@ clusterTest('a problem that only the daemon knows is shown with its fix, and a h
   await waitUntil('all is well again', headline, (text) => text === 'Healthy');
 });
 
+clusterTest('the commands for a lost node state their condition', {}, async (page, world) => {
+  world.setProblems([{ ...backup, fix: 'Start it with `wake nas`.', remedy: 'start-node', commands: ['panal node rm --force nas'] }]);
+  await page.locator('.notice', { hasText: backup.message }).click();
+  assert.match(await page.locator('.problems .reason').innerText(), /Start it with wake nas\.\s+The commands apply only if nas will not return\./);
+});
+
 clusterTest('a problem that has a live notice is counted once', { world: () => homeCluster(false, true) }, async (page, world) => {
   world.setProblems([
     { check: 'node-down', kind: 'node-down', object: 'node/x', node: 'pi-cocina', since },

@@ -21,6 +21,7 @@ static JsonObject problem_row(const Problem& problem) {
   JsonObject row{{"check", problem.kind.check()}, {"kind", problem.kind.name()},
                  {"object", problem.object},      {"since", problem.since.time_since_epoch() / 1s},
                  {"message", problem.message},    {"fix", problem.fix}};
+  row["remedy"] = name_of(problem.remedy);
   if (!problem.node.empty()) row["node"] = problem.node;
   if (!problem.run_on.empty()) row["run_on"] = problem.run_on;
   if (!problem.commands.empty()) row["commands"] = to_json(problem.commands);

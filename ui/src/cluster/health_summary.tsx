@@ -37,7 +37,7 @@ const msg = defineMessages({
   silent: ['Unavailable: {services}', 'No disponibles: {services}'],
   cutOff: ['No connection', 'Sin conexión'],
   cutOffWhy: ['Showing the last known state. Reconnecting.', 'Último estado conocido. Reconectando.'],
-  more: ['and {n} more', 'y {n} más'],
+  more: ['and {n} more notifications', 'y {n} avisos más'],
   all: ['All notifications', 'Todos los avisos'],
   nodes: ['{n} node ready|{n} nodes ready', '{n} nodo listo|{n} nodos listos'],
   managers: ['{m} managers; {k} can fail safely.', '{m} managers; fallos tolerados: {k}.'],

@@ -4,6 +4,7 @@ import { messageOf } from '../api/client';
 import { Age } from '../components/age';
 import { Command } from '../components/command';
 import { stackPath } from '../projects/project_api';
+import { WithCode } from '../components/with_code';
 import type { Cluster } from '../state/cluster';
 import type { Problem } from '../state/rows';
 import { defineMessages } from '../text/messages';
@@ -24,6 +25,8 @@ const msg = defineMessages({
   fixes: ['Causes and fixes', 'Causas y soluciones'],
   since: ['for {t}', 'desde hace {t}'],
   hint: ['hint', 'consejo'],
+  ifLost: ['The commands apply only if {node} will not return.', 'Los comandos solo se aplican si {node} no va a volver.'],
+  ifManagersLost: ['The commands apply only if the managers will not return.', 'Los comandos solo se aplican si los managers no van a volver.'],
   runOn: ['Run on {node}:', 'Ejecuta en {node}:'],
   runOnManager: ['Run on a manager:', 'Ejecuta en un manager:'],
   dismiss: ['Dismiss the failure', 'Descartar el fallo'],
@@ -89,7 +92,8 @@ export function ProblemList({ cluster }: { cluster: Cluster }) {
         <div key={keyOf(problem, index)} class={`reason ${problem.hint ? 'is-over' : ''}`}>
           <h4>{titleOf(problem)} <span class="muted small">{problem.hint ? msg('hint') : <Age since={problem.since} format={(t) => msg('since', { t })} />}</span></h4>
           <p>{problem.message ?? msg('hidden')}</p>
-          {problem.fix && <p class="muted">{problem.fix}</p>}
+          {problem.fix && <p class="muted"><WithCode text={problem.fix} /></p>}
+          {problem.commands && problem.remedy === 'start-node' && <p class="small">{problem.node ? msg('ifLost', { node: problem.node }) : msg('ifManagersLost')}</p>}
           {failedStackOf(problem) && cluster.rights.has('deploy') && <DismissFailure key={problem.since} cluster={cluster} stack={failedStackOf(problem)} />}
           {problem.commands && <p class="small">{problem.run_on ? msg('runOn', { node: problem.run_on }) : msg('runOnManager')}</p>}
           {problem.commands?.map((line) => <Command key={line} line={line} />)}

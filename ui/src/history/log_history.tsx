@@ -20,7 +20,7 @@ const debounceMs = 300;
 
 const patternOf = (term: string): string => term && `(?i)${term.replace(/[\\^$.|?*+()[\]{}]/g, '\\$&')}`;
 
-export function LogHistory({ scope, term, label }: { scope: Scope; term: string; label: string }) {
+export function LogHistory({ scope, term, owner }: { scope: Scope; term: string; owner: string }) {
   const { engine } = useViewState().cluster;
   // `ends` has the time at which each page after the first one ends.
   const [{ searched, ends }, setQuery] = useState({ searched: term, ends: [] as string[] });
@@ -38,7 +38,7 @@ export function LogHistory({ scope, term, label }: { scope: Scope; term: string;
       <LoadState of={logs} />
       <MissingHistory of={logs.value} />
       {logs.value && !lines.length && <p class="muted">{msg('nothing')}</p>}
-      <LogList key={path} lines={lines} term={searched} label={label} showsDates />
+      <LogList key={path} lines={lines} term={searched} owner={owner} showsDates />
       <div>
         {Truncated && <button type="button" class="quiet" onClick={() => setQuery({ searched, ends: [...ends, oldest] })}>{msg('earlier')}</button>}
         {ends.length > 0 && <button type="button" class="quiet" onClick={() => setQuery({ searched, ends: ends.slice(0, -1) })}>{msg('later')}</button>}

@@ -4,6 +4,7 @@ import { StateBadge, severityOf } from '../cluster/state_badge';
 import { Ago } from '../components/age';
 import { FilterField, LoadState } from '../components/page';
 import { type Row, Table } from '../components/table';
+import { WithCode } from '../components/with_code';
 import { type Usage, useHistory } from '../history/history_api';
 import { SiteLinks, useRoutes } from '../resources/routes';
 import { hrefOf } from '../state/addresses';
@@ -63,7 +64,7 @@ function Protection() {
       {status.report.value?.Protection.map(({ Name, State, Message }) => {
         const known = Name === 'Backups' || Name === 'Alerts' ? Name : undefined;
         const label = known ? msg(known) : Name;
-        return <li key={Name}>{known && rights.has('admin') ? <a href={pages[known]}>{label}</a> : label}{Message ? <span class={State === 'failing' ? 'bad' : 'muted'}>{Message}</span> : <StateBadge state={State} />}</li>;
+        return <li key={Name}>{known && rights.has('admin') ? <a href={pages[known]}>{label}</a> : label}{Message ? <span class={State === 'failing' ? 'bad' : 'muted'}><WithCode text={Message} /></span> : <StateBadge state={State} />}</li>;
       })}
     </ul>
   );
@@ -94,7 +95,7 @@ export function ProjectsPage() {
         <a class="name" href={hrefOf('projects', key)}>{Name}</a>,
         <StateBadge state={state} count={Desired ? `${Working}/${Desired}` : ''} message={state === 'working' ? '' : Message} />,
         Sites.length > 0 && <div class="site-list"><SiteLinks sites={Sites} routes={routes} max={2} /></div>,
-        node, cpu >= 0 && <span class="whole">{formatCpu(cpu)}</span>, memory >= 0 && <span class="whole">{formatMemory(memory)}</span>, <LastDeployment project={project} />,
+        node, cpu >= 0 && <span class="whole">{formatCpu(cpu)}</span>, memory > 0 && <span class="whole">{formatMemory(memory)}</span>, <LastDeployment project={project} />,
       ],
     };
   }).sort((a, b) => Number(Number(b.order?.[1]) >= severityOf('waiting')) - Number(Number(a.order?.[1]) >= severityOf('waiting')));

@@ -10,7 +10,7 @@ import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { type LogLine, LogReader, mergeLines } from './log_lines';
-import { LogList, useStickToBottom } from './log_list';
+import { LogList, logLabel, useStickToBottom } from './log_list';
 
 const msg = defineMessages({
   search: ['Search the logs', 'Buscar en los logs'],
@@ -25,7 +25,6 @@ const msg = defineMessages({
   tooMany: ['Only the first {n} containers are followed.', 'Solo se siguen los primeros {n} contenedores.'],
   unreadable: ['Cannot read the logs: {why}', 'No se pueden leer los logs: {why}'],
   lastLines: ['Last lines of the failed task', 'Últimas líneas de la tarea que falló'],
-  log: ['Logs of {service}', 'Logs de {service}'],
 });
 
 const maxKept = 20_000;
@@ -97,7 +96,7 @@ export function LogPreview({ service }: { service: string }) {
   const scroll = useStickToBottom(lines);
   const placeholder = error ? msg('unreadable', { why: error }) : lines.length ? '' : msg('empty');
   return (
-    <ol class="log" {...scroll} tabIndex={0} aria-label={msg('log', { service: cluster.service(service)?.name })}>
+    <ol class="log" {...scroll} tabIndex={0} aria-label={logLabel(cluster.service(service)?.name ?? '')}>
       {placeholder && <li class="muted instead">{placeholder}</li>}
       {lines.slice(-maxPreviewLines).map((line) => <li key={line.key}><span class="cut">{nameOf(line)}</span><span>{line.text}</span></li>)}
     </ol>
@@ -123,7 +122,7 @@ export function LastLines({ task }: { task: string }) {
   return lines.value.length ? <pre class="last-lines" tabIndex={0} aria-label={msg('lastLines')}>{lines.value.map((line) => line.text).join('\n')}</pre> : null;
 }
 
-function LiveLog({ sources, term, label, searchHistory }: { sources: readonly LogSource[]; term: string; label: string; searchHistory: (() => void) | undefined }) {
+function LiveLog({ sources, term, owner, searchHistory }: { sources: readonly LogSource[]; term: string; owner: string; searchHistory: (() => void) | undefined }) {
   const tail = useSignal(initialTail);
   const { lines, error, nameOf } = useLog(sources, tail.value);
   const lower = term.toLowerCase();
@@ -133,7 +132,7 @@ function LiveLog({ sources, term, label, searchHistory }: { sources: readonly Lo
       {error && <p class="bad">{msg('unreadable', { why: error })}</p>}
       {sources.length > maxSources && <p class="muted">{msg('tooMany', { n: maxSources })}</p>}
       {!found.length && <p class="muted">{msg(lines.length ? 'nothing' : 'empty')}</p>}
-      <LogList lines={found.slice(-maxShown).map((line) => ({ ...line, source: nameOf(line) }))} term={term} label={label} />
+      <LogList lines={found.slice(-maxShown).map((line) => ({ ...line, source: nameOf(line) }))} term={term} owner={owner} />
       <div class="below">
         <span class="muted small" role="status">{msg('found', { a: found.length, b: lines.length })}</span>
         {lines.length >= tail.value && <button type="button" class="quiet" onClick={() => { tail.value *= 10; }}>{msg('earlier')}</button>}
@@ -156,7 +155,6 @@ interface LogProps {
 export function Log({ name, sources, scope, initialSearch = '', children }: LogProps) {
   const search = useSignal(initialSearch);
   const mode = useSignal<'live' | 'history'>('live');
-  const label = msg('log', { service: name });
   return (
     <div class="whole-log">
       <div class="search">
@@ -168,8 +166,8 @@ export function Log({ name, sources, scope, initialSearch = '', children }: LogP
         {scope && <Choice label={msg('mode')} value={mode.value} options={[['live', msg('live')], ['history', msg('history')]] as const} change={(next) => { mode.value = next; }} />}
       </div>
       {scope && mode.value === 'history'
-        ? <LogHistory key={JSON.stringify(scope)} scope={scope} term={search.value} label={label} />
-        : <LiveLog sources={sources} term={search.value} label={label} searchHistory={scope && (() => { mode.value = 'history'; })} />}
+        ? <LogHistory key={JSON.stringify(scope)} scope={scope} term={search.value} owner={name} />
+        : <LiveLog sources={sources} term={search.value} owner={name} searchHistory={scope && (() => { mode.value = 'history'; })} />}
     </div>
   );
 }

@@ -1,6 +1,12 @@
 // A list of log lines that stays scrolled to its end.
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { language } from '../text/messages';
+import { defineMessages, language } from '../text/messages';
+
+const msg = defineMessages({
+  log: ['Logs of {owner}', 'Logs de {owner}'],
+});
+
+export const logLabel = (owner: string): string => msg('log', { owner });
 
 export interface ShownLine {
   key: number;
@@ -32,15 +38,18 @@ function Highlighted({ text, term }: { text: string; term: string }) {
   return <span>{text.slice(0, index)}<mark>{text.slice(index, end)}</mark>{text.slice(end)}</span>;
 }
 
-export function LogList({ lines, term, label, showsDates = false }: { lines: readonly ShownLine[]; term: string; label: string; showsDates?: boolean }) {
+/** On a phone, a project's name would fill the column. */
+const withoutOwner = (source: string, owner: string): string => (source.startsWith(`${owner}-`) || source.startsWith(`${owner}_`) ? source.slice(owner.length + 1) : source);
+
+export function LogList({ lines, term, owner, showsDates = false }: { lines: readonly ShownLine[]; term: string; owner: string; showsDates?: boolean }) {
   const scroll = useStickToBottom(lines);
   const format = new Intl.DateTimeFormat(language.value, { ...(showsDates && { month: 'short', day: 'numeric' }), hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
   return (
-    <ol class={`log ${showsDates ? 'has-dates' : ''}`} {...scroll} tabIndex={0} aria-label={label}>
+    <ol class={`log ${showsDates ? 'has-dates' : ''}`} {...scroll} tabIndex={0} aria-label={logLabel(owner)}>
       {lines.map(({ key, time, source, text }) => (
         <li key={key}>
           <time>{Date.parse(time) ? format.format(Date.parse(time)) : ''}</time>
-          <span class="cut" title={source}>{source}</span>
+          <span class="cut" title={source}>{withoutOwner(source, owner)}</span>
           <Highlighted text={text} term={term} />
         </li>
       ))}

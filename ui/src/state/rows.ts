@@ -194,6 +194,7 @@ export interface Problem {
   run_on?: string;
   message?: string;
   fix?: string;
+  remedy?: string;
   commands?: string[];
   hint?: boolean;
 }
