@@ -132,11 +132,7 @@ class DataQuestionFinder {
       const DataSources now =
           list_data_sources(project_, service.key, has_supplied_files() ? Mounts::kAll : Mounts::kWritable);
       for (const auto& [target, earlier] : find_current_sources(service.key))
-        if (const std::string cause =
-                find_cause(service, earlier, now.contains(target) ? now.at(target) : DataSource());
-            !cause.empty())
-          questions_.push_back(fmt::format("The service {} starts with nothing at {}, because {}.",
-                                           service.key, target, cause));
+        ask_about_mount(service, target, earlier, now.contains(target) ? now.at(target) : DataSource());
       adds_service |= !survey_.containers.contains(service.key) && !was_in_swarm(service.key);
     }
     if (adds_service) ask_about_renamed_services();
@@ -179,6 +175,16 @@ class DataQuestionFinder {
     for (const auto& [target, name] : survey_.containers.at(service).front().mounts)
       sources[target] = {name.starts_with('/') ? clean_absolute_path(name) : name};
     return sources;
+  }
+
+  void ask_about_mount(const YamlEntry& service, const std::string& target, const DataSource& earlier,
+                       const DataSource& now) {
+    if (const std::string cause = find_cause(service, earlier, now); !cause.empty())
+      questions_.push_back(
+          fmt::format("The service {} starts with nothing at {}, because {}.", service.key, target, cause));
+    else if (has_supplied_files() && now.name != earlier.name && loses_mount(service.value, earlier))
+      questions_.push_back(fmt::format("The service {} gets {} at {}, instead of {}.", service.key, now.name,
+                                       target, earlier.name));
   }
 
   // The first row that applies decides.

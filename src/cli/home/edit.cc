@@ -31,7 +31,7 @@ compose::ProjectInputs find_running_inputs(const HomeSurvey& survey) {
 bool has_compose_file(const HomeSurvey& survey) {
   if (survey.directory.empty()) return false;
   compose::ProjectInputs inputs = find_running_inputs(survey);
-  if (!inputs.files.empty()) return true;
+  if (!inputs.files.empty()) return exists(inputs.files.front());
   inputs.env_files.clear();
   const auto found = compose::discover_project_files(inputs.load_options(), compose::read_project_file);
   return found ? is_within(found->files.front(), survey.directory)
@@ -153,7 +153,7 @@ void add_mounted_sources(const compose::Project& project, const YamlNode& servic
 }  // namespace
 
 bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request) {
-  return request.edit && !request.edit->files.empty() && !survey.previous && !survey.containers.empty();
+  return request.edit && !request.edit->files.empty() && survey.awaits_files();
 }
 
 Result<> complete_edit(HomeSurvey& survey, PrepareRequest& request) {
@@ -193,14 +193,13 @@ std::vector<std::string> find_edit_conflicts(const HomeSurvey& survey, const Pro
 }
 
 Result<JsonObject> read_source(const HomeSurvey& survey, const std::string& project) {
-  const bool is_run_by_compose = !survey.previous && !survey.containers.empty();
-  if (is_run_by_compose && !has_compose_file(survey))
+  if (survey.awaits_files() && !has_compose_file(survey))
     return JsonObject{{"NeedsFiles", true}, {"Directory", to_utf8(survey.directory)}};
   if (survey.directory.empty()) return fail(Code::kNotFound, "the node has no project " + project);
   compose::ProjectInputs inputs = find_running_inputs(survey);
   inputs.name = project;
   const auto lost =
-      is_run_by_compose ? drop_lost_env_files(survey.directory, {}, inputs) : std::vector<std::string>();
+      survey.awaits_files() ? drop_lost_env_files(survey.directory, {}, inputs) : std::vector<std::string>();
   std::map<std::string, std::string> contents;
   // A project that does not load needs its editor most.
   const auto loaded = compose::load_project(inputs.load_options(), [&contents](const std::string& path) {
@@ -219,7 +218,7 @@ Result<JsonObject> read_source(const HomeSurvey& survey, const std::string& proj
   for (const std::string& path : lost)
     out["Warnings"].get_array().emplace_back(
         to_utf8("The project runs with " + path + ", which the node lacks."));
-  if (is_run_by_compose && (!loaded || !lost.empty())) out["NeedsFiles"] = true;
+  if (survey.awaits_files() && (!loaded || !lost.empty())) out["NeedsFiles"] = true;
   return out;
 }
 

@@ -4,7 +4,8 @@
 
 namespace panal::home {
 
-// Whether the edit supplies files for containers that Compose runs. They may differ from the original ones.
+// Whether the edit supplies the files for existing containers. They may differ from those that have started
+// them.
 bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request);
 // Adds what a sender with a copy would have: the flags with which the project runs, and an upload of the
 // edited files. Without such files, the sender counts as being at home.

@@ -86,8 +86,12 @@ Result<JsonObject> run_operation(const compose::Context& ctx, const std::string&
   if (survey.containers.empty())
     return fail(Code::kNotFound, "the node has no containers of project " + request.project);
   if (request.action == ProjectAction::kImages) return check_container_images(ctx, survey);
-  if (request.action == ProjectAction::kRemove && !survey.previous)
+  if (request.action == ProjectAction::kRemove && !survey.previous) {
+    // A new project of that name then finds the data in paths such as ./data.
+    if (!survey.directory.empty() && survey.claim.directory != survey.directory)
+      TRYV(ProjectStore(data_root, request.project).write_claim({survey.directory}));
     return remove_compose_project(ctx, request.project);
+  }
   if (request.action != ProjectAction::kStart && request.action != ProjectAction::kStop &&
       request.action != ProjectAction::kRestart)
     return fail(Code::kInvalid, "a node has no such operation");

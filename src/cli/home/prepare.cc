@@ -96,8 +96,8 @@ class Preparer {
     make_release(images);
     describe_file_changes();
     TRYV(compare_containers(ctx_, candidate, out_));
-    if (std::string question = find_adoption_question(candidate, out_.changes); !question.empty())
-      ask(std::move(question));
+    TRY(questions, find_adoption_questions(ctx_, candidate, out_.changes));
+    for (std::string& question : questions) ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
     if (!request_.is_dry_run && sent_) TRYV(sent_->store_contents());
     if (!request_.is_dry_run && (!out_.is_unchanged || request_.is_followed)) TRYV(store());

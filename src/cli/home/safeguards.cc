@@ -7,6 +7,8 @@
 
 #include "base/path.h"
 #include "cli/home/data_safeguards.h"
+#include "cli/home/edit.h"
+#include "client/images.h"
 #include "compose/absent_resource.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
@@ -65,6 +67,38 @@ Result<> check_names_and_ports_are_free(const compose::Context& ctx, const Candi
     }
   }
   return {};
+}
+
+// Such a container would belong to no file, and go on writing to the data that a renamed service now uses.
+Result<> check_files_are_complete(const Candidate& candidate) {
+  if (!adopts_with_files(candidate.survey, candidate.request)) return {};
+  for (const auto& [service, files] : candidate.survey.file_sets)
+    if (!candidate.project.defines_service(service) && (files.empty() || !exists(files.front())))
+      return fail(
+          Code::kConflict,
+          fmt::format(
+              "these files lack the service {}: add it under that name, or remove its container {} first",
+              service, candidate.survey.containers.at(service).front().name));
+  return {};
+}
+
+// Returns the names of the container's variables that the service gives another value, or none.
+Result<std::vector<std::string>> find_changed_variables(const compose::Context& ctx, const std::string& id,
+                                                        const YamlNode& service) {
+  TRY(const Json container, ctx.client.containers().inspect_raw(id));
+  const Json image = ctx.client.images().inspect_raw(string_at(container, {"Image"})).value_or(nullptr);
+  const std::vector<std::string> defaults = strings_at(image, {"Config", "Env"});
+  const auto wanted = compose::texts_by_key(service.find("environment"));
+  std::vector<std::string> changed;
+  for (const std::string& entry : strings_at(container, {"Config", "Env"})) {
+    const std::string name = entry.substr(0, entry.find('='));
+    if (name == entry) continue;  // It has no value.
+    if (wanted.contains(name) ? entry != name + "=" + wanted.at(name)
+                              : std::ranges::count(defaults, entry) == 0)
+      changed.push_back(name);
+  }
+  std::ranges::sort(changed);
+  return changed;
 }
 
 class QuestionFinder {
@@ -206,6 +240,7 @@ std::vector<std::string> find_missing_variables(const Candidate& candidate) {
 
 Result<> check_candidate(const compose::Context& ctx, const Candidate& candidate) {
   TRYV(check_variables(candidate));
+  TRYV(check_files_are_complete(candidate));
   TRYV(check_names_and_ports_are_free(ctx, candidate));
   return check_data_is_kept(ctx, candidate);
 }
@@ -233,13 +268,28 @@ Result<std::vector<std::string>> find_questions(const compose::Context& ctx, con
   return QuestionFinder(ctx, candidate).find();
 }
 
-// The shell that has started the containers may have had those variables.
-std::string find_adoption_question(const Candidate& candidate, const std::vector<ContainerChange>& changes) {
+// The shell or the tool that has started the containers may have had other variables.
+Result<std::vector<std::string>> find_adoption_questions(const compose::Context& ctx,
+                                                         const Candidate& candidate,
+                                                         const std::vector<ContainerChange>& changes) {
+  const HomeSurvey& survey = candidate.survey;
+  std::vector<std::string> questions;
   const std::vector<std::string>& unset = candidate.content.unset_variables;
   const auto recreated = std::ranges::find(changes, ContainerAction::kRecreate, &ContainerChange::action);
-  if (candidate.survey.previous || unset.empty() || recreated == changes.end()) return {};
-  return fmt::format("The container of {} is replaced, and these variables are not set: {}.",
-                     recreated->service, join(unset, ", "));
+  if (!survey.previous && !unset.empty() && recreated != changes.end())
+    questions.push_back(fmt::format("The container of {} is replaced, and these variables are not set: {}.",
+                                    recreated->service, join(unset, ", ")));
+  if (!candidate.request.edit || !survey.awaits_files()) return questions;
+
+  for (const ContainerChange& change : changes) {
+    if (change.action != ContainerAction::kRecreate || !survey.containers.contains(change.service)) continue;
+    TRY(const auto changed, find_changed_variables(ctx, survey.containers.at(change.service).front().id,
+                                                   *candidate.project.find_service(change.service)));
+    questions.push_back(fmt::format(
+        "The container of {} differs from what these files and variables describe, and is replaced.{}",
+        change.service, changed.empty() ? "" : " It loses its values of " + join(changed, ", ") + "."));
+  }
+  return questions;
 }
 
 }  // namespace panal::home

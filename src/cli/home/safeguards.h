@@ -26,7 +26,9 @@ Result<> check_mounts_stay_in_root(const compose::ProjectInputs& inputs, const s
                                    const std::function<bool(const std::string& source)>& needs_repository);
 // Each is a statement, to which the user responds with yes or no.
 Result<std::vector<std::string>> find_questions(const compose::Context& ctx, const Candidate& candidate);
-// Returns one more, or an empty string, once it is known what happens to the containers.
-std::string find_adoption_question(const Candidate& candidate, const std::vector<ContainerChange>& changes);
+// Returns more, once it is known what happens to the containers.
+Result<std::vector<std::string>> find_adoption_questions(const compose::Context& ctx,
+                                                         const Candidate& candidate,
+                                                         const std::vector<ContainerChange>& changes);
 
 }  // namespace panal::home

@@ -24,6 +24,8 @@ struct HomeSurvey {
 
   // Returns the directory above the project's files, which mirrors the root of a repository.
   std::string find_root() const;
+  // Whether containers exist, and no release's files describe them: before an adoption, and after its undo.
+  bool awaits_files() const { return !containers.empty() && (!previous || previous->containers); }
 };
 
 // The first of these is the project's directory:

@@ -151,12 +151,13 @@ class BrowserTest(ProjectCase):
 class SingleServerTest(GitCase):
     def test_a_project_without_its_files_keeps_its_data(self):
         def text(*volumes, command="sleep 999"):
-            return compose_file({"volumes": {"db": {}}}, web=service(command, volumes=list(volumes), hostname="${NAME}"))
+            return compose_file({"volumes": {"db": {}}}, web=service(command, volumes=list(volumes), hostname="${NAME}",
+                                                                   environment=["PW=${PW:-changeme}", "TOKEN"]))
 
         browser, home = Browser(self.manager.api), Copy(self.manager, "/home/user/compose/7")
         mounts = ("./data:/data", "${MEDIA:-./media}:/media:ro", "db:/db")
-        variables = "NAME=one\nMEDIA=./films"
-        for name, content in {"docker-compose.yml": text(*mounts), "stack.env": variables, "data/orders": "42", "films/first": "1"}.items():
+        variables = "NAME=one\nMEDIA=./films\nPW=mine\nTOKEN=secret"
+        for name, content in {"docker-compose.yml": text(*mounts), "stack.env": variables, "data/orders": "42", "films/first": "1", "stale/orders": "1"}.items():
             home.write(name, content)
         for project in ("shop", "old"):
             home.panal("compose", "-p", project, "--env-file", "stack.env", "up", "-d").check()
@@ -172,9 +173,20 @@ class SingleServerTest(GitCase):
         self.assertEqual((containers(self.manager, "old"), runs(self.manager), home.read("data/orders")), ({}, before, "42"))
         self.assertEqual([self.manager.api("GET", path).status for path in ("/networks/old_default", "/volumes/old_db")], [404, 200])
 
-        wrong = files(compose_yaml=text("./other:/data", mounts[1]), _env="NAME=one")
-        asked = [question.split()[7] for question in browser.check("preview", Files=wrong)["Questions"] if "starts with nothing" in question]
-        self.assertEqual(asked, ["/data,", "/db,", "/media,"])
+        self.assertIn(home.directory, str(browser.check("preview", "old", Files=files(compose_yaml=compose_file(web=service())))["Questions"]))
+
+        def check_mistakes_are_named():
+            def questions(pasted, env):
+                return browser.check("preview", Files=files(compose_yaml=pasted, _env=env))["Questions"]
+
+            wrong = questions(text("./other:/data", mounts[1]), "NAME=one")
+            self.assertEqual([question.split()[7] for question in wrong if "starts with nothing" in question], ["/data,", "/db,", "/media,"])
+            self.assertIn("It loses its values of PW, TOKEN.", str(wrong))
+            self.assertRegex(str(questions(text("./stale:/data", *mounts[1:]), variables)), "gets .*/stale at /data, instead of .*/7/data")
+            renamed = browser.run("preview", "shop", Files=files(compose_yaml=compose_file(site=service())))
+            self.assertIn("these files lack the service web", renamed["Error"])
+
+        check_mistakes_are_named()
 
         def deploy(pasted):
             accepted = []
@@ -186,6 +198,8 @@ class SingleServerTest(GitCase):
             return browser.api("GET", path).json["Result"], self.manager.exec("shop-web-1", "cat", "/data/orders", "/media/first", "/db/table").line
 
         self.assertEqual(deploy(files(compose_yaml=text(*mounts, command="false"), _env=variables)), ("restored", "421rows"))
+        self.assertTrue(browser.check("source")["NeedsFiles"])
+        check_mistakes_are_named()
         self.assertEqual(deploy(files(compose_yaml=text(*mounts), _env=variables)), ("succeeded", "421rows"))
         self.assertEqual(set(browser.files()), {"compose.yaml", ".env", "films/first"})
 

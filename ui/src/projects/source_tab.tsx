@@ -16,8 +16,8 @@ const msg = defineMessages({
   git: ['This project follows Git. To change it, push to its repository.', 'Este proyecto sigue a Git. Para cambiarlo, haz push a su repositorio.'],
   plain: ['To edit this project here, adopt it first.', 'Para editar este proyecto aquí, adóptalo primero.'],
   needsFiles: [
-    '{node} has no usable files of this project, as after a deployment by Portainer. To adopt it, provide its Compose file and its variables or .env, and deploy. Containers that match keep running.',
-    '{node} no tiene archivos utilizables de este proyecto, como tras un despliegue de Portainer. Para adoptarlo, aporta su archivo Compose y sus variables o su .env, y despliega. Los contenedores que coinciden siguen en ejecución.',
+    '{node} has no usable files of this project, as after a deployment by Portainer. To adopt it, provide its Compose file and its variables or .env, and deploy. If the Compose file names stack.env, put the variables in a file of that name. Containers that match keep running.',
+    '{node} no tiene archivos utilizables de este proyecto, como tras un despliegue de Portainer. Para adoptarlo, aporta su archivo Compose y sus variables o su .env, y despliega. Si el archivo Compose nombra stack.env, pon las variables en un archivo con ese nombre. Los contenedores que coinciden siguen en ejecución.',
   ],
   savedIn: ['The files are saved in {directory}, from which the project was started, so paths such as ./data stay the same.', 'Los archivos se guardan en {directory}, desde donde se inició el proyecto, así que las rutas como ./data no cambian.'],
 });
