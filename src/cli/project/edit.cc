@@ -165,7 +165,7 @@ Result<compose::Plan> try_export(const compose::Context& ctx, const Target& targ
 
 // Returns a file that deploys the stack as it is, with the tags in place of the digests if it `pulls`.
 Result<std::string> export_faithfully(const compose::Context& ctx, const Target& target, bool pulls) {
-  TRY(std::string text, cli::export_stack_text(ctx, target.name, cli::ExportForm::kComposeFile));
+  TRY(std::string text, cli::export_stack_text(ctx, target.name));
   TRY(const compose::Plan differences, try_export(ctx, target, text));
   if (!differences.empty())
     return fail(Code::kConflict, "a Compose file cannot express everything that " + differences.front().name +
@@ -196,7 +196,7 @@ JsonObject deploy_edit(const compose::Context& ctx, const Target& target, const 
 }
 
 Result<JsonObject> read_stack_source(const compose::Context& ctx, const Target& target) {
-  TRY(const std::string text, cli::export_stack_text(ctx, target.name, cli::ExportForm::kComposeFile));
+  TRY(const std::string text, cli::export_stack_text(ctx, target.name));
   JsonObject out{{"Files", to_json(std::vector<SourceText>{{kExportName, text}})}, {"Exported", true}};
   if (const Result<compose::Plan> differences = try_export(ctx, target, text))
     out["Plan"] = compose::plan_json(*differences);

@@ -67,19 +67,18 @@ compose::Plan list_export_differences(compose::Plan plan) {
   return plan;
 }
 
-Result<std::string> export_stack_text(const compose::Context& ctx, const std::string& name, ExportForm form) {
+Result<std::string> export_stack_text(const compose::Context& ctx, const std::string& name) {
   // A daemon without this route has no users.
   if (string_at(ctx.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "read")
     return fail(Code::kForbidden,
                 "an export needs the role deploy, because the role read sees no commands or values");
   TRY(const compose::DeployedStack stack, read_deployed_stack(ctx.client, name));
-  YamlNode model = compose::export_stack(stack);
-  if (form == ExportForm::kComposeFile) model.erase("version");
-  return compose::to_yaml(compose::printable_model(model, compose::OutputFormat::kYaml));
+  return compose::to_yaml(
+      compose::printable_model(compose::export_stack(stack), compose::OutputFormat::kYaml));
 }
 
 Result<StackExport> read_stack_export(const compose::Context& ctx, const std::string& name) {
-  TRY(const std::string text, export_stack_text(ctx, name, ExportForm::kStackFile));
+  TRY(const std::string text, export_stack_text(ctx, name));
   return StackExport{.text = text, .changes = check_export(ctx, name, text)};
 }
 

@@ -14,9 +14,7 @@ struct StackExport {
 
 // Reduces the plan for the deployment of an export to what the file cannot express.
 compose::Plan list_export_differences(compose::Plan plan);
-// `docker stack deploy` needs the attribute `version`, which Compose calls obsolete.
-enum class ExportForm { kStackFile, kComposeFile };
-Result<std::string> export_stack_text(const compose::Context& ctx, const std::string& name, ExportForm form);
+Result<std::string> export_stack_text(const compose::Context& ctx, const std::string& name);
 Result<StackExport> read_stack_export(const compose::Context& ctx, const std::string& name);
 Result<int> export_stack(Session& session);
 

@@ -163,7 +163,7 @@ class FileLoader {
     paths.records_spellings = scope_.merge_rules == MergeRules::kCompose5;
     TRYV(normalize_object(document, kFileSchema, "", paths, sources_));
     // Only Compose calls `version` obsolete. It is a normal part of a stack file.
-    if (document.find("version") && !is_stack())
+    if (document.find("version") && !is_stack() && !scope_.describes_stack)
       sources_.warn(
           sources_.path_of(document.mark.file) +
           ": the attribute `version` is obsolete, it will be ignored, please remove it to avoid potential "

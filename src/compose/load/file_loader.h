@@ -16,6 +16,7 @@ struct LoadScope {
   Dialect dialect = Dialect::kCompose;
   MergeRules merge_rules = MergeRules::kCompose2;
   Variables* included_values = nullptr;  // receives `Project::included_values`; all scopes share it
+  bool describes_stack = false;          // in either dialect
 };
 
 // `include_chain` lists the files that led to this call through `include`, and is used to detect cycles.

@@ -175,7 +175,7 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   for (const std::string& warning : files.warnings) sources.warn(warning);
   const LoadScope scope{
       out.dir,         out.variables,       options.skip_interpolation, options.skip_path_resolution,
-      options.dialect, options.merge_rules, &out.included_values};
+      options.dialect, options.merge_rules, &out.included_values,       options.is_stack_name};
   TRY(out.model, load_files(out.files, scope, read_once, sources));
   TRYV(finalize_model(out, options, read_once, sources));
   out.warnings = sources.warnings();
