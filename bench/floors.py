@@ -6,6 +6,7 @@ container. Panal also keeps each layer's tar as a blob, so a second floor adds a
 """
 
 import json
+import mmap
 import os
 import shutil
 import subprocess
@@ -19,7 +20,17 @@ from engines import Failed, lab
 from table import Cell, Row
 
 ROUNDS = 2
+WARM_BYTES = 2 << 30  # The changed layer takes 0.8 GB of page cache on four nodes.
 HEAD = ["what", "floor", "floor / Docker", "Panal / floor", "floor with blobs", "Panal / floor with blobs"]
+
+
+def warm_memory() -> None:
+    """Touches and frees memory, so that the sample that follows gets pages which the machine really has.
+
+    A virtual machine may return free pages to its hypervisor, and the first write to such a page takes about ten times as long. A sample
+    would otherwise be fast or slow depending on whether something has just freed memory.
+    """
+    mmap.mmap(-1, WARM_BYTES, flags=mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
 
 
 def _scratch() -> tempfile.TemporaryDirectory[str]:
@@ -27,7 +38,7 @@ def _scratch() -> tempfile.TemporaryDirectory[str]:
     return tempfile.TemporaryDirectory(prefix="floor-", dir=lab.BASE)
 
 
-def _sample(layers: Sequence[Path], scratch: str, keeps_blobs: bool, syncs: bool) -> float:
+def _sample(layers: Sequence[Path], scratch: str, keeps_blobs: bool, syncs: bool, warms: bool) -> float:
     commands: list[list[str | Path]] = []
     for layer in layers:
         target = tempfile.mkdtemp(dir=scratch)
@@ -35,6 +46,8 @@ def _sample(layers: Sequence[Path], scratch: str, keeps_blobs: bool, syncs: bool
         if keeps_blobs:
             commands.append(["cp", "--reflink=never", layer, target + ".tar"])
     os.sync()
+    if warms:
+        warm_memory()
     start = time.monotonic()
     processes = [subprocess.Popen(command, stdout=subprocess.DEVNULL) for command in commands]
     failed = [process.args for process in processes if process.wait() != 0]
@@ -45,11 +58,11 @@ def _sample(layers: Sequence[Path], scratch: str, keeps_blobs: bool, syncs: bool
     return time.monotonic() - start
 
 
-def _measure(layers: Sequence[Path], scratch: str, is_load: bool = False) -> list[Cell]:
+def _measure(layers: Sequence[Path], scratch: str, is_load: bool = False, warms: bool = False) -> list[Cell]:
     """Like the engines' samples, a load follows the removal of the previous one, and the others do not."""
     def sample(keeps_blobs: bool) -> float:
         target = tempfile.mkdtemp(dir=scratch)
-        seconds = _sample(layers, target, keeps_blobs, syncs=is_load)
+        seconds = _sample(layers, target, keeps_blobs, syncs=is_load, warms=warms)
         if is_load:
             shutil.rmtree(target)
         return seconds
@@ -78,9 +91,9 @@ def of_copy(context: str) -> list[Cell]:
 
 
 def of_last_layer(archive: str, node_count: int) -> list[Cell]:
-    """Covers the last layer once for each node. Like the deployment, it does not wait for the disk."""
+    """Covers the last layer once for each node. Like the deployment, it starts with warm memory and does not wait for the disk."""
     with _scratch() as scratch:
-        return _measure(_extract_layers(archive, scratch)[-1:] * node_count, scratch)
+        return _measure(_extract_layers(archive, scratch)[-1:] * node_count, scratch, warms=True)
 
 
 def lines(rows: list[Row], peer: str) -> list[list[str]]:
