@@ -1,5 +1,6 @@
 """The API on TCP: mutual TLS, who is let in and who is not, and that strangers hold nobody up."""
 
+import http.client
 import json
 import os
 import shutil
@@ -162,6 +163,26 @@ class MutualTest(TlsCase):
             while chunk := secure.recv(65536):
                 size += len(chunk)
         self.assertGreater(size, 300000 * 6)
+
+    def test_large_writes_survive_a_full_socket_and_a_client_that_leaves(self):
+        self.docker("run", "--name", "large", "alpine", "sh", "-c", "head -c 20000000 /dev/urandom > /file").check()
+        path = "/containers/large/archive?path=/file"
+        context = ssl.create_default_context(cafile=os.path.join(self.certs, "ca.pem"))
+        context.load_cert_chain(os.path.join(self.certs, "cert.pem"), os.path.join(self.certs, "key.pem"))
+
+        def download(size):
+            with context.wrap_socket(self.connect(), server_hostname=lab.HOST_ADDRESS) as secure:
+                secure.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+                secure.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+                with http.client.HTTPResponse(secure) as response:
+                    response.begin()
+                    # The same download over the Unix socket gives the daemon time to fill this connection.
+                    expected = self.host.api("GET", path).body
+                    self.assertGreater(len(expected), 20000000)
+                    self.assertTrue(response.read(size) == expected[:size])
+
+        download(100000)
+        download(None)
 
 
 class NotVerifyingTest(TlsCase):

@@ -27,9 +27,9 @@ static constexpr size_t kMaxFramePayloadBytes = 16 << 10;
 // With its header, such a frame fills one TLS record, so a batch does not end in a record of a few bytes.
 static constexpr size_t kSentPayloadBytes = kMaxFramePayloadBytes - kFrameHeaderBytes;
 static constexpr size_t kMessagePrefixBytes = 5;
-// The output for one write stops growing at this size, which fits the CPU's cache and the allocator's free
-// lists. Without a limit, it would take the windows of all streams at once.
-static constexpr size_t kOutputBatchBytes = 64 << 10;
+// The output for one write stops growing at this size: three TLS records, which the kernel can send as one
+// packet. Without a limit, it would take the windows of all streams at once.
+static constexpr size_t kOutputBatchBytes = 48 << 10;
 
 // Works like malloc(), but a large block occupies memory only where it is written. nghttp2 allocates a buffer
 // for a full frame in each session. DATA frames bypass it (see send_data), so only its first bytes are

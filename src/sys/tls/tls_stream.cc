@@ -365,18 +365,59 @@ Task<Result<size_t>> TlsStream::read(std::span<char> buffer) {
   }
 }
 
+namespace {
+
+// Collects a connection's records while it exists. OpenSSL alone makes a system call and a packet of each
+// record, which has at most 16 KiB. The buffer is temporary, because a manager has thousands of idle
+// connections.
+class RecordBuffer {
+ public:
+  // The kernel passes this much through its network stack as one packet.
+  static constexpr long kSizeBytes = 60 << 10;
+
+  explicit RecordBuffer(SSL* ssl) : ssl_(ssl), socket_(SSL_get_wbio(ssl)), buffer_(BIO_new(BIO_f_buffer())) {
+    CHECK(buffer_);
+    (void)BIO_set_write_buffer_size(buffer_, kSizeBytes);  // A failure leaves a smaller buffer.
+    // SSL_set0_wbio() takes over a reference to the new BIO, and drops one to the old BIO.
+    SSL_up_ref(ssl_);
+    BIO_up_ref(socket_);
+    BIO_up_ref(buffer_);
+    SSL_set0_wbio(ssl_, BIO_push(buffer_, socket_));
+  }
+  RecordBuffer(const RecordBuffer&) = delete;
+  RecordBuffer& operator=(const RecordBuffer&) = delete;
+  ~RecordBuffer() {
+    SSL_set0_wbio(ssl_, socket_);
+    BIO_pop(buffer_);
+    BIO_free(buffer_);
+    SSL_free(ssl_);
+  }
+
+ private:
+  SSL* ssl_;
+  BIO* socket_;
+  BIO* buffer_;
+};
+
+}  // namespace
+
 Task<Result<>> TlsStream::write(std::string_view data) {
-  while (!data.empty()) {
+  std::optional<RecordBuffer> buffer;
+  const bool is_buffered = SSL_get_wbio(ssl_) != SSL_get_rbio(ssl_);
+  if (!is_buffered && data.size() > SSL3_RT_MAX_PLAIN_LENGTH) buffer.emplace(ssl_);
+  while (!data.empty() || BIO_wpending(SSL_get_wbio(ssl_)) > 0) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     ERR_clear_error();
+    BIO* const output = SSL_get_wbio(ssl_);
     size_t n = 0;
-    const int status = SSL_write_ex(ssl_, data.data(), data.size(), &n);
+    const int status = data.empty() ? BIO_flush(output) : SSL_write_ex(ssl_, data.data(), data.size(), &n);
     if (status == 1) {
       data.remove_prefix(n);
       continue;
     }
-    if (SSL_get_error(ssl_, status) != SSL_ERROR_WANT_WRITE)
-      co_return std::unexpected(tls_error("tls write"));
+    const bool is_socket_full =
+        data.empty() ? BIO_should_retry(output) != 0 : SSL_get_error(ssl_, status) == SSL_ERROR_WANT_WRITE;
+    if (!is_socket_full) co_return std::unexpected(tls_error("tls write"));
     const auto ready = co_await fd_.writable(write_timeout_);
     if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kUnavailable, "write: the peer is not reading");
   }
