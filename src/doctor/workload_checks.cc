@@ -10,6 +10,7 @@
 #include "doctor/stack_advice.h"
 #include "model/cluster_state.h"
 #include "model/loopback_ports.h"
+#include "swarm/stacks/home.h"
 #include "swarm/verdict/service_verdict.h"
 
 namespace panal {
@@ -114,7 +115,40 @@ static Problem paused_task_problem(const Store& store, const Service& service, c
           .caused_by = {ProblemSubject::node(task.node_id)}};
 }
 
-static void advise_on_network_loss(const ContainerFacts& facts, Problem& problem) {
+// Returns null unless `panal deploy` manages the container's project.
+static const StackHistory* find_deployed_project(const Store& store, const NodeContainer& container) {
+  const auto found = store.stacks.find(container.facts.project);
+  if (found == store.stacks.end() || !found->second.home || !found->second.current_home()) return nullptr;
+  const Node* home = stacks::find_home_node(store, *found->second.home);
+  return home && home->meta.id == container.node_id ? &found->second : nullptr;
+}
+
+// Compose lacks the variables that are stored with a deployed project. A rollback has them, and needs no copy
+// of the project's files.
+static void advise_on_recreation(const Store* store, const NodeContainer& container, Problem& problem) {
+  const ContainerFacts& facts = container.facts;
+  problem.fix = fmt::format("It cannot restart without {}. ", facts.network_container);
+  if (const StackHistory* history = store ? find_deployed_project(*store, container) : nullptr) {
+    problem.fix +=
+        "Once a container runs in that one's place, deploy the project's current revision again, which "
+        "recreates it with the stored variables.";
+    problem.commands = {
+        fmt::format("panal stack rollback {} {}", shell_quote(facts.project), history->latest())};
+    problem.run_on.clear();
+  } else if (!store && !container.node_id.empty()) {
+    problem.fix +=
+        "It must be recreated. A manager knows how its project is deployed, and shows the command.";
+    problem.commands = {"panal doctor"};
+    problem.run_on.clear();
+  } else {
+    problem.fix += "Recreate it, in the directory of its Compose project.";
+    problem.commands = {fmt::format("panal compose -p {} up -d --force-recreate {}",
+                                    shell_quote(facts.project), shell_quote(facts.service))};
+  }
+}
+
+static void advise_on_network_loss(const Store* store, const NodeContainer& container, Problem& problem) {
+  const ContainerFacts& facts = container.facts;
   const std::string name = shell_quote(facts.name);
   const std::string& owner = facts.network_container;
   if (facts.network_loss == NetworkLoss::kRestarted) {
@@ -133,15 +167,13 @@ static void advise_on_network_loss(const ContainerFacts& facts, Problem& problem
         owner);
     problem.commands = {"panal inspect " + name};
   } else {
-    problem.fix = fmt::format(
-        "It cannot restart without {}. Recreate it, in the directory of its Compose project.", owner);
-    problem.commands = {fmt::format("panal compose -p {} up -d --force-recreate {}",
-                                    shell_quote(facts.project), shell_quote(facts.service))};
+    advise_on_recreation(store, container, problem);
   }
 }
 
 // The problem stays while the node is down, because nothing has shown that it has ended.
-static Problem container_problem(const NodeContainer& container, const WorkloadVerdict& verdict) {
+static Problem container_problem(const Store* store, const NodeContainer& container,
+                                 const WorkloadVerdict& verdict) {
   const ContainerFacts& facts = container.facts;
   const std::string name = shell_quote(facts.name);
   Problem problem{
@@ -168,7 +200,7 @@ static Problem container_problem(const NodeContainer& container, const WorkloadV
   problem.subject = container_subject(container.node_id, route_source_name(facts));
   problem.caused_by = causes_on_node(container.node_id);
   if (facts.network_loss != NetworkLoss::kNone) {
-    advise_on_network_loss(facts, problem);
+    advise_on_network_loss(store, container, problem);
   } else if (facts.was_lost && !facts.has_restart_policy) {
     problem.fix =
         "It has no restart policy. Start it, and add `restart: unless-stopped` to its service in the Compose "
@@ -230,7 +262,7 @@ void check_workloads(const Store* store, const WorkloadFindings& findings, Docto
   for (const NodeContainer& container : findings.containers) {
     const WorkloadVerdict verdict = judge_container_facts(container.facts);
     if (verdict.state != WorkloadState::kFailing) continue;
-    Problem problem = container_problem(container, verdict);
+    Problem problem = container_problem(store, container, verdict);
     if (objects.insert(problem.object).second) report.problems.push_back(std::move(problem));
   }
 }

@@ -175,6 +175,10 @@ Task<Result<>> Poller::deploy(TermPtr term, Job& job) {
                             announce, job.cancel);
   term->cancel.remove_callback(&job);
   if (job.cancel.is_cancelled()) co_return Result<>{};
+  if (response.outcome == GitOutcome::kOpen)
+    for (const std::string& warning : response.warnings)
+      log::warn("deploying a commit with a warning",
+                {{"directory", run.project.directory}, {"warning", warning}});
   co_return co_await edit(term, [&](ObjectEdit& objects) -> Result<> {
     TRYV(record_response(objects, host_.stacks(), run, job.announced.deployment, response, loop_.wall_now()));
     if (response.outcome == GitOutcome::kWaiting && term->success_count != success_count)

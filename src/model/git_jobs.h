@@ -66,6 +66,7 @@ struct GitDeployResponse {
   std::string error = {};
   std::vector<std::string> questions = {}, inputs = {};
   std::vector<std::string> output = {};  // the last lines of a failed build or pull, which the daemon adds
+  std::vector<std::string> warnings = {};
 };
 
 template <class A>
@@ -111,6 +112,7 @@ void fields(A& a, GitDeployResponse& response) {
   a("Error", response.error);
   a("Questions", response.questions);
   a("Inputs", response.inputs);
+  a("Warnings", response.warnings);
 }
 
 }  // namespace panal

@@ -1,6 +1,7 @@
 #include "cli/deploy/deployer.h"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -70,6 +71,7 @@ class ProjectDeployer {
     TRYV(project_.has_no_home || is_stack ? load_without_home() : prepare_at_home());
     if (project_.is_dry_run) return preview();
     if (is_adoption()) TRYV(confirm_takeover());
+    if (asks_about_stranded()) TRYV(confirm_statement(project_, summarize_stranded(preparation_.stranded)));
     if (session_ && project_.followed) TRYV(confirm_kept_files());
     if (options_.atomic == compose::Atomic::kUnattended) TRYV(check_swarm_images());
     if (preparation_.is_unchanged && info_.is_settled && !swarm_->has_objects() &&
@@ -82,6 +84,12 @@ class ProjectDeployer {
   }
 
   bool is_adoption() const { return preparation_.present && info_.service_count == 0; }
+
+  // Without a person at a terminal or in a browser, the warnings must do.
+  bool asks_about_stranded() const {
+    return !preparation_.stranded.empty() &&
+           (project_.edit || (!project_.followed && ::isatty(STDIN_FILENO)));
+  }
 
   Result<> confirm_takeover() const {
     if (!project_.followed || !project_.followed->asks_before_takeover) return {};
@@ -257,6 +265,8 @@ class ProjectDeployer {
       return fail(Code::kUnsupported, node_name_ + " needs Panal 0.19.0 or later to be a project's home");
     TRYV(std::move(prepared));
 
+    for (const home::StrandedContainer& container : preparation_.stranded)
+      preparation_.warnings.push_back(describe_stranded(ctx_.client, node_id_, node_name_, container));
     for (const std::string& warning : preparation_.warnings)
       options_.warn(escape_control_characters(warning));
     if (!options_.shows_progress && !project_.is_dry_run) return {};
@@ -293,6 +303,7 @@ class ProjectDeployer {
     cli::print_plan(plan);
     print_availability_advice(preparation_.places, node_name_);
     if (session_ && session_->request().is_move) preparation_.questions.push_back(describe_move());
+    if (asks_about_stranded()) preparation_.questions.push_back(summarize_stranded(preparation_.stranded));
     for (const std::string& question : preparation_.questions)
       cli::print_escaped_line("The deployment would ask first: " + question);
     if (std::ranges::any_of(

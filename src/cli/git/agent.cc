@@ -16,7 +16,7 @@ namespace panal::git {
 
 namespace {
 
-constexpr size_t kMaxGitJobBytes = 16 << 20;
+constexpr size_t kMaxGitJobBytes = 16 << 20, kMaxGitWarnings = 50;
 
 // Deploys one directory. It has no terminal, so a question ends it.
 class UnattendedDeployer {
@@ -54,6 +54,10 @@ class UnattendedDeployer {
     for (const std::string& question : questions)
       if (std::ranges::count(request_.answers.accepted, question) == 0) out_.questions.push_back(question);
     return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
+  }
+
+  void warn(const std::string& text) {
+    if (out_.warnings.size() < kMaxGitWarnings) out_.warnings.push_back(to_utf8(text));
   }
 
   bool is_changed_file(const std::string& path) const {
@@ -98,7 +102,8 @@ class UnattendedDeployer {
     TRYV(confirm_name(location.name));
     const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
                                          .atomic = compose::Atomic::kUnattended,
-                                         .shows_progress = false};
+                                         .shows_progress = false,
+                                         .warn = std::bind_front(&UnattendedDeployer::warn, this)};
     TRYV(deploy::deploy_project(ctx, location, project_, options));
     return {};
   }

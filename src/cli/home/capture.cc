@@ -8,6 +8,7 @@
 #include "base/in_root.h"
 #include "cli/compose/operations/converger.h"
 #include "cli/compose/operations/lifecycle.h"
+#include "cli/home/shared_namespaces.h"
 #include "client/networks.h"
 #include "compose/plan/labels.h"
 #include "sys/tls/sha256_digest.h"
@@ -193,15 +194,20 @@ static bool is_same_container(const ProjectContainer& found, const CapturedConta
 }
 
 // A container that refers to another one can be created only after it.
-static Result<> create_container(const compose::Context& ctx, const compose::ReleaseContent& content,
-                                 const CapturedContainer& captured) {
+static Result<> create_container(const compose::Context& ctx, const compose::Project& project,
+                                 const compose::ReleaseContent& content, const CapturedContainer& captured) {
   std::string request = captured.request;
   for (const CapturedContainer& other : *content.containers) {
     if (!request.contains(make_id_placeholder(other.name))) continue;
     TRY(const client::ContainerDetails found, ctx.client.containers().inspect(other.name));
     replace_all(request, make_id_placeholder(other.name), found.id);
   }
-  TRY(const Json body, parse_json(request));
+  TRY(Json body, parse_json(request));
+  if (const YamlNode* service = project.find_service(captured.service)) {
+    JsonObject host = object_at(body, {"HostConfig"});
+    name_namespace_owners(*service, host);
+    body.get_object()["HostConfig"] = std::move(host);
+  }
   TRYV(ctx.client.containers().create(body.get_object(), captured.name));
   return captured.files.empty() ? Result<>{}
                                 : compose::inject_files(ctx, decode_files(captured), captured.name);
@@ -216,13 +222,19 @@ Result<> restore_containers(const compose::Context& ctx, const compose::Project&
     return container.is_one_off || std::ranges::count(services, container.service) == 0;
   });
 
+  std::set<std::string> unusable;
+  for (const ProjectContainer& container : others) {
+    TRY(const std::optional<LostNamespace> lost, find_lost_namespace(ctx, project, container));
+    if (lost && lost->can_rejoin) unusable.insert(container.id);
+  }
+
   std::vector<const CapturedContainer*> missing;
   std::map<std::string, std::string> renamed;  // by ID
   for (const CapturedContainer& captured : *content.containers) {
     if (std::ranges::count(services, captured.service) == 0) continue;
     TRY(const Json body, parse_json(captured.request));
     const auto kept = std::ranges::find_if(others, [&](const ProjectContainer& found) {
-      return is_same_container(found, captured, body) &&
+      return is_same_container(found, captured, body) && !unusable.contains(found.id) &&
              !compose::has_outdated_files(ctx, found, decode_files(captured));
     });
     if (kept == others.end()) {
@@ -240,7 +252,7 @@ Result<> restore_containers(const compose::Context& ctx, const compose::Project&
   while (!missing.empty()) {
     Result<> failure;
     const size_t created = std::erase_if(missing, [&](const CapturedContainer* captured) {
-      const Result<> result = create_container(ctx, content, *captured);
+      const Result<> result = create_container(ctx, project, content, *captured);
       if (!result) failure = result;
       return result.has_value();
     });

@@ -9,6 +9,8 @@
 #include "cli/format/values.h"
 #include "cli/home/capture.h"
 #include "cli/home/container_mounts.h"
+#include "cli/home/shared_namespaces.h"
+#include "compose/absent_resource.h"
 #include "compose/deploy/parts.h"
 
 namespace panal::home {
@@ -46,9 +48,11 @@ class ContainerComparison {
   Result<> run() {
     find_managed_containers();
     TRY(planned_, preview_release(ctx_, project_, out_.release));
+    TRYV(find_lost_namespaces());
     for (const HomeService& service : out_.release.services) describe_change(service);
     for (const auto& [name, containers] : managed_)
       if (!out_.release.find(name)) out_.changes.push_back({ContainerAction::kRemove, name});
+    TRYV(describe_namespace_users());
     TRYV(find_present());
     out_.is_unchanged =
         current_ && !out_.present && out_.changes.empty() && out_.file_changes.empty() &&
@@ -102,6 +106,47 @@ class ContainerComparison {
     return has_unusable_mount_point(survey_.details.at(container.id), candidate_.content.root);
   }
 
+  // A container without a network fails every deployment, and its undo too.
+  Result<> find_lost_namespaces() {
+    for (const auto& [service, changes] : planned_)
+      for (const compose::ProjectContainer& container : changes.keep) {
+        TRY(const std::optional<LostNamespace> lost, find_lost_namespace(ctx_, project_, container));
+        if (lost && lost->can_rejoin)
+          lost_[service] = *lost;
+        else if (lost && lost->field == "network_mode")
+          return fail(Code::kNotFound, compose::kAbsentResource,
+                      fmt::format("service {} shares the network of the container {}, which is not running: "
+                                  "start that first",
+                                  service, lost->owner));
+      }
+    return {};
+  }
+
+  std::map<std::string, ContainerAction> list_interrupted_containers() const {
+    using enum ContainerAction;
+    std::map<std::string, ContainerAction> actions;
+    for (const ContainerChange& change : out_.changes)
+      if (managed_.contains(change.service) &&
+          (change.action == kRecreate || change.action == kRestart || change.action == kRemove))
+        for (const compose::ProjectContainer& container : managed_.at(change.service))
+          actions[container.id] = change.action;
+    for (const auto& [service, changes] : planned_)
+      for (const compose::ProjectContainer& container : changes.remove) actions[container.id] = kRemove;
+    return actions;
+  }
+
+  // The deployment itself repairs those of the project.
+  Result<> describe_namespace_users() {
+    TRY(const auto users, find_stranded_containers(ctx_, list_interrupted_containers()));
+    for (const StrandedContainer& user : users)
+      if (user.project != project_.name || !managed_.contains(user.service))
+        out_.stranded.push_back(user);
+      else if (std::ranges::count(out_.changes, user.service, &ContainerChange::service) == 0)
+        out_.changes.push_back(
+            {user.can_restart ? ContainerAction::kRestart : ContainerAction::kRecreate, user.service});
+    return {};
+  }
+
   void describe_change(const HomeService& service) {
     const compose::ContainerChanges& changes = planned_.at(service.name);
     ContainerChange change{.service = service.name};
@@ -113,6 +158,9 @@ class ContainerComparison {
     } else if (std::ranges::any_of(changes.keep, [this](const auto& kept) { return cannot_restart(kept); })) {
       change.action = ContainerAction::kRecreate;
       change.fields = {{.field = "volumes", .detail = "a source is of another type"}};
+    } else if (const auto lost = lost_.find(service.name); lost != lost_.end()) {
+      change.action = ContainerAction::kRecreate;
+      change.fields = {{.field = lost->second.field, .detail = "joins " + lost->second.owner + " again"}};
     } else if (!keeps_all(changes)) {
       change.action = ContainerAction::kScale;
     } else if (!std::ranges::all_of(changes.keep, &compose::ProjectContainer::is_active)) {
@@ -209,6 +257,7 @@ class ContainerComparison {
   Preparation& out_;
   compose::ContainersByService managed_;
   ChangesByService planned_;
+  std::map<std::string, LostNamespace> lost_;  // by service
 };
 
 }  // namespace

@@ -4,7 +4,8 @@
 
 namespace panal::home {
 
-// Fills in `changes`, `present` and `is_unchanged`, and adds warnings. `out.release` must be complete.
+// Fills in `changes`, `stranded`, `present` and `is_unchanged`, and adds warnings. `out.release` must be
+// complete.
 Result<> compare_containers(const compose::Context& ctx, const Candidate& candidate, Preparation& out);
 
 }  // namespace panal::home

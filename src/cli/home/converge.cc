@@ -8,6 +8,7 @@
 #include "cli/home/capture.h"
 #include "cli/home/container_mounts.h"
 #include "cli/home/file_update.h"
+#include "cli/home/shared_namespaces.h"
 #include "cli/service/failure_report.h"
 #include "client/images.h"
 #include "client/networks.h"
@@ -222,13 +223,21 @@ class OrderRunner {
     return start(order_.services);
   }
 
+  Result<bool> is_unusable(const ProjectContainer& container) const {
+    TRY(const std::optional<LostNamespace> lost, find_lost_namespace(ctx_, project_, container));
+    if (lost && lost->can_rejoin) return true;
+    if (container.mounts.empty()) return false;
+    TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(container.id));
+    return has_unusable_mount_point(details, content_.root);
+  }
+
   Result<> recreate_unusable_containers() const {
     TRY(const auto containers, list_containers(order_.services));
     ServiceNames services;
     for (const ProjectContainer& container : containers) {
-      if (container.mounts.empty() || has_name(services, container.service)) continue;
-      TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(container.id));
-      if (has_unusable_mount_point(details, content_.root)) services.push_back(container.service);
+      if (has_name(services, container.service)) continue;
+      TRY(const bool must_recreate, is_unusable(container));
+      if (must_recreate) services.push_back(container.service);
     }
     return services.empty() ? Result<>{} : create(services, compose::RecreatePolicy::kAlways);
   }

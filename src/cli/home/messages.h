@@ -78,6 +78,15 @@ struct ContainerChange {
   std::vector<compose::FieldChange> fields = {};
 };
 
+// A container that loses a namespace of `owner` through the deployment.
+struct StrandedContainer {
+  std::string name = {};
+  std::string project = {}, service = {};  // from its labels
+  std::string owner = {};
+  std::string kind = {};     // of the namespace: "network", "PID" or "IPC"
+  bool can_restart = false;  // The owner keeps its ID.
+};
+
 struct Preparation {
   // If one of these is set, the sender has to repeat its request.
   bool needs_upload = false, needs_credentials = false;
@@ -91,6 +100,7 @@ struct Preparation {
   std::map<std::string, std::string> built_images = {};  // the IDs, by swarm service
   std::vector<std::string> missing_networks = {};        // external ones, which the swarm may have
   std::vector<ContainerChange> changes = {};
+  std::vector<StrandedContainer> stranded = {};  // outside the project
   std::vector<std::string> file_changes = {}, warnings = {};
   // The sender's paths of the files for which the node keeps a version of its own. Unset before 0.21.0.
   std::optional<std::vector<std::string>> kept_files = {};
@@ -158,6 +168,15 @@ void fields(A& a, ContainerChange& change) {
   a("Fields", change.fields);
 }
 template <class A>
+void fields(A& a, StrandedContainer& container) {
+  a("Name", container.name);
+  a("Project", container.project);
+  a("Service", container.service);
+  a("Owner", container.owner);
+  a("Kind", container.kind);
+  a("CanRestart", container.can_restart);
+}
+template <class A>
 void fields(A& a, Preparation& preparation) {
   a("NeedsUpload", preparation.needs_upload);
   a("NeedsCredentials", preparation.needs_credentials);
@@ -171,6 +190,7 @@ void fields(A& a, Preparation& preparation) {
   a("BuiltImages", preparation.built_images);
   a("MissingNetworks", preparation.missing_networks);
   a("Changes", preparation.changes);
+  a("Stranded", preparation.stranded);
   a("FileChanges", preparation.file_changes);
   a("Warnings", preparation.warnings);
   a("KeptFiles", preparation.kept_files);

@@ -220,13 +220,15 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
   if (!plan_.home || !current) return;
   const std::set<std::string> changed = find_changes_at_home(
       history_, newer ? newer->last_revision : deployment_.base_revision, history_.latest());
+  // A rollback starts or recreates the containers that are down, so it must show that they work.
+  const bool is_rollback = plan_.restored_revision && !deployment_.undo;
   for (const auto& [service, verdict] : deployment_.home.verdicts) {
     const HomeService* at_home = current->release.find(service);
     if (!at_home) continue;
     const std::string name = scope_home_service(history_, service);
     const Condition prior = find_prior_condition(deployment_, service);
     const Member::Role role = changed.contains(service) || prior == Condition::kFinished ? kChanged
-                              : prior == Condition::kDown                                ? kAlreadyDown
+                              : prior == Condition::kDown && !is_rollback                ? kAlreadyDown
                                                                                          : kUnchanged;
     const HomeService* replaced = newer && changed.contains(service) ? newer->release.find(service) : nullptr;
     const bool had_failed =
