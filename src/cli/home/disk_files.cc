@@ -124,7 +124,8 @@ static void remove_empty_directories(const std::string& path) {
   (void)::rmdir(path.c_str());  // The write fails if it stays.
 }
 
-Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file) {
+Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file,
+                         mode_t new_mode) {
   constexpr const char* kTemporary = ".panal-write";
   if (file.version.empty() && read_disk_file(path).version.empty()) return {};
   TRY(const Fd directory, make_owned_directories(root, parent_below(root, path)));
@@ -141,7 +142,7 @@ Result<> write_disk_file(const std::string& root, const std::string& path, const
   if (!replaces && ::fstat(at, &model) != 0) return fail(sys_error(errno, "stat", path));
   (void)::unlinkat(at, kTemporary, 0);  // An interrupted write may have left it.
   if (const Result<> written =
-          write_temporary_file(at, kTemporary, file, replaces ? model.st_mode & 0777 : 0644);
+          write_temporary_file(at, kTemporary, file, replaces ? model.st_mode & 0777 : new_mode);
       !written) {
     (void)::unlinkat(at, kTemporary, 0);
     return fail(wrap("write " + path, written.error()));

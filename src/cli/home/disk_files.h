@@ -30,7 +30,8 @@ DiskFile read_disk_file(const std::string& path);
 Result<> check_stays_below(const std::string& root, const std::string& path);
 // Replaces the file atomically, or removes it for an empty version. A new file or directory belongs to the
 // owner of its parent.
-Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file);
+Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file,
+                         mode_t new_mode = 0644);
 
 // See MachineFacts::read_small_files. `replaced` has the files that differ from those on the disk.
 std::optional<std::vector<compose::SmallFile>> read_small_files(

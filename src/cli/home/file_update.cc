@@ -78,6 +78,12 @@ Result<> begin_file_update(const ProjectStore& store, const FileUpdate& update, 
   return {};
 }
 
+// An env file has passwords. In the data root, which only root can enter, it stays readable for a container
+// that mounts it.
+static mode_t choose_new_mode(const ProjectStore& store, const std::string& path) {
+  return path.ends_with(".env") && !is_within(path, store.data_root()) ? 0600 : 0644;
+}
+
 Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
   if (ledger.pending.empty()) return {};
   // A removed file may make room for a directory.
@@ -87,7 +93,8 @@ Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
       if (version.empty() != is_removal) continue;
       const Result<std::string> content = is_removal ? "" : store.read_content(compose::digest_of(version));
       const Result<> written =
-          content ? write_disk_file(ledger.root, path, {version, *content}) : fail(content.error());
+          content ? write_disk_file(ledger.root, path, {version, *content}, choose_new_mode(store, path))
+                  : fail(content.error());
       if (result) result = written;
     }
   // A write that has failed must not block the undo.

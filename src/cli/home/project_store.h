@@ -25,8 +25,9 @@ struct DirectoryClaim {
 class ProjectStore {
  public:
   ProjectStore(const std::string& data_root, const std::string& project)
-      : parent_(data_root + "/project-state"), path_(parent_ + "/" + project) {}
+      : data_root_(data_root), parent_(data_root + "/project-state"), path_(parent_ + "/" + project) {}
 
+  const std::string& data_root() const { return data_root_; }
   // Waits for the lock, which lasts as long as the descriptor.
   Result<Fd> lock() const;
   // Does the same for the files below a root, which the projects of one repository share.
@@ -53,7 +54,7 @@ class ProjectStore {
   Result<std::string> make_staging_directory() const;
 
  private:
-  std::string parent_, path_;
+  std::string data_root_, parent_, path_;
 };
 
 }  // namespace panal::home
