@@ -156,12 +156,26 @@ bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request) 
   return request.edit && !request.edit->files.empty() && survey.awaits_files();
 }
 
+void add_stack_env(const ProjectEdit& edit, const std::string& directory,
+                   std::vector<std::string>& env_files) {
+  const auto is_edited = [&edit](const char* name) {
+    return std::ranges::count(edit.files, name, &SourceText::name) > 0;
+  };
+  const std::string path = directory + "/stack.env";
+  if (!is_edited("stack.env") || std::ranges::count(env_files, path) > 0) return;
+  // Any named file replaces the default one.
+  if (env_files.empty() && (is_edited(".env") || exists(directory + "/.env")))
+    env_files.push_back(directory + "/.env");
+  env_files.push_back(path);
+}
+
 Result<> complete_edit(HomeSurvey& survey, PrepareRequest& request) {
   const ProjectEdit& edit = *request.edit;
   TRYV(check_project_edit(edit));
   if (survey.directory.empty()) return fail(Code::kNotFound, "the node has no project " + request.project);
   compose::ProjectInputs running = find_running_inputs(survey);
   if (adopts_with_files(survey, request)) drop_lost_env_files(survey.directory, edit, running);
+  add_stack_env(edit, survey.directory, running.env_files);
   request.working_dir = std::move(running.working_dir);
   request.files = std::move(running.files);
   request.env_files = std::move(running.env_files);

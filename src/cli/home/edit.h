@@ -7,6 +7,9 @@ namespace panal::home {
 // Whether the edit supplies the files for existing containers. They may differ from those that have started
 // them.
 bool adopts_with_files(const HomeSurvey& survey, const PrepareRequest& request);
+// Portainer keeps a stack's variables in stack.env, and also substitutes them in the Compose file.
+void add_stack_env(const ProjectEdit& edit, const std::string& directory,
+                   std::vector<std::string>& env_files);
 // Adds what a sender with a copy would have: the flags with which the project runs, and an upload of the
 // edited files. Without such files, the sender counts as being at home.
 Result<> complete_edit(HomeSurvey& survey, PrepareRequest& request);

@@ -70,7 +70,10 @@ static Result<JsonObject> remove_compose_project(const compose::Context& ctx, co
   TRY(const auto networks, ctx.client.networks().list(compose::project_filter(name)));
   JsonArray warnings;
   for (const auto& network : networks) {
-    if (network.scope == "swarm") continue;
+    // A stopped container does not keep a network from being removed, and then cannot start.
+    TRY(const auto users, ctx.client.containers().list(
+                              {.all = true, .filters = client::Filters().add("network", network.name)}));
+    if (network.scope == "swarm" || !users.empty()) continue;
     if (const auto removed = compose::ignore_not_found(ctx.client.networks().remove(network.id)); !removed)
       warnings.emplace_back(to_utf8("The network " + network.name + " stays: " + removed.error().message));
   }

@@ -5,6 +5,7 @@
 #include "base/fd.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/deploy/deployer.h"
+#include "cli/home/edit.h"
 #include "cli/stack/export.h"
 #include "client/swarm.h"
 #include "compose/spec/scalars.h"
@@ -96,6 +97,7 @@ class EditDeployer {
     load.is_stack_name = target_.is_stack();
     load.profiles = request_.edit.profiles.value_or(std::vector<std::string>());
     load.environment = request_.variables;
+    home::add_stack_env(request_.edit, checkout_.root, load.env_files);
     TRY(const compose::Project project, compose::load_project(load, compose::read_project_file));
     for (const std::string& warning : project.warnings) warnings_.push_back(shorten_paths(warning));
     std::vector<std::string>& missing = report_.preparation.missing_variables;

@@ -169,7 +169,10 @@ class SingleServerTest(GitCase):
         self.assertEqual(browser.check("source"), {"NeedsFiles": True, "Directory": home.directory})
 
         before = runs(self.manager)
+        self.panal("network", "create", "--label", "com.docker.compose.project=old", "proxy").check()
+        self.panal("create", "--name", "stopped", "--network", "proxy", "alpine", "true").check()
         browser.check("remove", "old")
+        self.panal("start", "stopped").check()
         self.assertEqual((containers(self.manager, "old"), runs(self.manager), home.read("data/orders")), ({}, before, "42"))
         self.assertEqual([self.manager.api("GET", path).status for path in ("/networks/old_default", "/volumes/old_db")], [404, 200])
 
@@ -202,6 +205,16 @@ class SingleServerTest(GitCase):
         check_mistakes_are_named()
         self.assertEqual(deploy(files(compose_yaml=text(*mounts), _env=variables)), ("succeeded", "421rows"))
         self.assertEqual(set(browser.files()), {"compose.yaml", ".env", "films/first"})
+        self.assertEqual(os.stat(home.path(".env")).st_mode & 0o777, 0o600)
+
+    def test_stack_env_also_supplies_the_variables_of_the_compose_file(self):
+        text = compose_file(app=service(env_file=["stack.env"]), db=service(environment=["PW=${PW:-changeme}", "ZONE=${ZONE:-none}"]))
+        browser = Browser(self.manager.api)
+        pasted = files(compose_yaml=text, stack_env="PW=mine", _env="ZONE=home")
+        self.assertEqual(browser.deploy(Files=pasted, Accepted=browser.check("deploy", Files=pasted)["Questions"]), "succeeded")
+        self.assertEqual(browser.deploy(Files=[{**browser.files()["compose.yaml"], "Text": text.replace("999", "998")}]), "succeeded")
+        self.assertEqual(self.manager.exec("shop-db-1", "sh", "-c", "echo $PW $ZONE").line, "mine home")
+        self.assertEqual(self.manager.exec("shop-app-1", "sh", "-c", "echo $PW").line, "mine")
 
     def test_a_first_project_outlasts_its_tab_and_a_followed_one_is_read_only(self):
         browser = Browser(self.manager.api)

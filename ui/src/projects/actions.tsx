@@ -25,7 +25,7 @@ const msg = defineMessages({
   stopEffect: ['These will stop, and keep their data: {names}.', 'Se detendrán, y conservarán sus datos: {names}.'],
   startEffect: ['These will start: {names}.', 'Se iniciarán: {names}.'],
   removeEffect: ["These will be removed, with the project's networks, secrets and configs: {names}.", 'Se borrarán, con las redes, los secretos y las configuraciones del proyecto: {names}.'],
-  downEffect: ["These will be removed, with the project's networks that no running container uses: {names}.", 'Se borrarán, con las redes del proyecto que ningún contenedor en ejecución usa: {names}.'],
+  downEffect: ["These will be removed, with the project's networks that nothing else uses: {names}.", 'Se borrarán, con las redes del proyecto que nada más usa: {names}.'],
   keepsData: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
   outage: ['{name} will be unavailable.', '{name} dejará de estar disponible.'],
   followsGit: ['Its next commit starts it again, unless you pause it or stop following it.', 'Su siguiente commit lo inicia de nuevo, salvo que lo pauses o dejes de seguirlo.'],

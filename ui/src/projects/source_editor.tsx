@@ -87,8 +87,8 @@ function VariableFields({ source, draft, missing, change }: { source: Source; dr
   const files = filesOf(source, draft);
   const values = { ...source.Variables, ...draft.variables };
   const defaults = mentionedVariables(files);
-  const envFile = files.find(({ Name }) => Name === '.env')?.Text ?? '';
-  const inEnvFile = new Set([...envFile.matchAll(/^\s*(?:export\s+)?(\w+)=/gm)].map(([, name]) => name));
+  const envFileOf = new Map(files.filter(({ Name }) => Name === '.env' || Name === 'stack.env')
+    .flatMap(({ Name, Text = '' }) => [...Text.matchAll(/^\s*(?:export\s+)?(\w+)=/gm)].map(([, name]) => [name, Name] as const)));
   const names = [...new Set([...defaults.keys(), ...missing, ...Object.keys(values)])].sort();
   if (!names.length) return null;
   return (
@@ -98,7 +98,9 @@ function VariableFields({ source, draft, missing, change }: { source: Source; dr
         const isMissing = missing.includes(name);
         const field = {
           class: 'field', autocomplete: 'off', spellcheck: false, autocapitalize: 'off' as const, value: values[name] ?? '', 'aria-invalid': isMissing,
-          placeholder: isMissing ? msg('needed') : inEnvFile.has(name) ? '.env' : defaults.get(name),
+          placeholder: isMissing ? msg('needed') : envFileOf.get(name) ?? defaults.get(name),
+          // A value in the field would not reach the services that name the file under env_file.
+          readOnly: envFileOf.has(name) && values[name] === undefined && !isMissing,
           onInput: (event: { currentTarget: HTMLInputElement }) => change({ ...draft, variables: { ...draft.variables, [name]: event.currentTarget.value } }),
         };
         return <label key={name}><code class={isMissing ? 'bad' : ''}>{name}</code>{looksSecret(name) ? <input type="password" {...field} /> : <input {...field} />}</label>;
