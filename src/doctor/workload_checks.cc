@@ -141,7 +141,9 @@ static void advise_on_recreation(const Store* store, const NodeContainer& contai
     problem.commands = {"panal doctor"};
     problem.run_on.clear();
   } else {
-    problem.fix += "Recreate it, in the directory of its Compose project.";
+    problem.fix +=
+        "Recreate it, in the directory of its Compose project. If only a tool such as Portainer has its "
+        "files, deploy it there or in the web UI instead.";
     problem.commands = {fmt::format("panal compose -p {} up -d --force-recreate {}",
                                     shell_quote(facts.project), shell_quote(facts.service))};
   }

@@ -334,7 +334,13 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
     await confirm(page);
     await heading(page, /^Restored from the backup/);
     assert.equal(await inShop('cat /orders/last'), 'apples');
-    if (isSwarm) return;
+    if (isSwarm) {
+      await startLikePortainer('shop', torrentFile);
+      await page.getByText('Another project is named shop too').waitFor();
+      assert.equal(await page.getByRole('button', { name: 'Restore', exact: true }).count(), 0);
+      await server.on(far, 'panal compose -p shop down -v 2>&1');
+      return;
+    }
     await click(page, 'Undo the restore');
     await confirm(page);
     await heading(page, 'The restore was undone');
@@ -404,8 +410,11 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await click(page, action);
       await page.getByRole('form', { name: action }).getByText(/use its network.*: torrent-client-1\./).waitFor();
     }
+    await server.on(far, 'panal run -d --name guest --stop-signal KILL --network container:torrent-vpn-1 $(panal inspect -f {{.Image}} torrent-client-1) sleep 999');
     await link(page, 'torrent');
     await click(page, 'Remove');
+    await page.getByText(/outside the project use its network.*: guest\./).waitFor();
+    await server.on(far, 'panal rm -f guest');
     await page.getByText('panal compose -p torrent down').waitFor();
     await confirm(page);
     assert.equal(await server.on(far, "panal ps -aq -f name=torrent; panal network ls -q -f name=torrent; panal volume ls -q -f name=torrent"), 'torrent_downloads');

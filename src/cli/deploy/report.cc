@@ -63,8 +63,9 @@ static std::string describe_repair(const client::Client& client, const std::stri
   // A machine outside a swarm has no deployed projects.
   if (node_id.empty() ||
       (info && (!info->home || info->home->node_id != node_id || info->service_count == 0)))
-    return fmt::format("run \"panal compose -p {} up -d --force-recreate {}\" in its directory on {}",
-                       project, shell_quote(container.service), node);
+    return fmt::format(
+        "run \"panal compose -p {} up -d --force-recreate {}\" in its directory on {}, or deploy its project",
+        project, shell_quote(container.service), node);
   const auto history = client::StackApi(client, container.project).history();
   if (!info || !history || history->revisions.empty()) return "follow the advice of \"panal doctor\"";
   return fmt::format("run \"panal stack rollback {} {}\", which deploys its current revision again", project,

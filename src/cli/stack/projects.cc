@@ -7,10 +7,12 @@
 #include <thread>
 
 #include "base/path.h"
+#include "base/terminal_text.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/stack/wait.h"
 #include "client/networks.h"
 #include "compose/deploy/release.h"
+#include "compose/plan/labels.h"
 #include "compose/spec/scalars.h"
 #include "compose/stack/stack.h"
 
@@ -95,6 +97,33 @@ bool print_home_hint(const Session& session) {
       "The containers of {} run on {}: see \"panal status\", or \"panal compose -p {} ps\" there.",
       join(info->home->services, ", "), info->home->hostname, stack));
   return true;
+}
+
+void warn_about_network_users(const client::Client& client, const std::string& stack,
+                              const compose::Plan& plan) {
+  if (std::ranges::count(plan, "container", &compose::PlannedChange::kind) == 0) return;
+  const auto info = client::ProjectApi(client, stack).inspect();
+  if (!info || !info->home) return;
+  const Result<Json> running =
+      client.with_timeout(10s).get("/panal/nodes/" + info->home->node_id + "/engine/containers/json");
+  if (!running) return;
+  const auto is_own = [&stack](const Json& container) {
+    return string_at(container, {"Labels", compose::label::kProject}) == stack;
+  };
+  const auto name_of_container = [](const Json& container) {
+    return join(strings_at(container, {"Names"}), ",").erase(0, 1);
+  };
+  for (const Json& owner : array_at(*running, {})) {
+    const std::string service =
+        compose::scoped_name(stack, string_at(owner, {"Labels", compose::label::kService}));
+    if (!is_own(owner) || std::ranges::count(plan, service, &compose::PlannedChange::name) == 0) continue;
+    for (const Json& user : array_at(*running, {}))
+      if (!is_own(user) &&
+          string_at(user, {"HostConfig", "NetworkMode"}) == "container:" + string_at(owner, {"Id"}))
+        print_stack_warning(escape_control_characters(fmt::format(
+            "the container {} loses the network of {}: \"panal doctor\" then shows how to repair it",
+            name_of_container(user), name_of_container(owner))));
+  }
 }
 
 void add_fields_at_home(const client::ProjectApi& api, const std::string& from, const std::string& to,

@@ -112,7 +112,7 @@ Result<int> diff_stack(Session& session) {
 
 // ---- stack rollback
 
-static void print_rollback(const std::string& stack, std::string_view verb,
+static void print_rollback(const client::Client& client, const std::string& stack, std::string_view verb,
                            const client::StackApi::Rollback& rollback) {
   const compose::Plan plan = compose::read_rollback(rollback);
   if (plan.empty()) {
@@ -127,6 +127,7 @@ static void print_rollback(const std::string& stack, std::string_view verb,
     std::fflush(stdout);
     for (const std::string& warning : rollback.warnings)
       print_stack_warning(escape_control_characters(warning));
+    warn_about_network_users(client, stack, plan);
   }
 }
 
@@ -138,13 +139,14 @@ Result<int> roll_back_stack(Session& session) {
   if (args.get_bool("dry-run")) {
     TRY(const auto rollback,
         client::StackApi(session.client, stack).roll_back({revision}, client::StackApi::Mode::kDryRun));
-    print_rollback(stack, "would return", rollback);
+    print_rollback(session.client, stack, "would return", rollback);
     return 0;
   }
   if (!args.get_bool("detach")) options.wait = compose::WaitMode::kStack;
   return compose::run_interruptibly(stack, options, [&](const compose::DeployOptions& interruptible) {
-    return compose::roll_back_stack(session.client, stack, revision, interruptible,
-                                    std::bind_front(print_rollback, stack, "returns"));
+    return compose::roll_back_stack(
+        session.client, stack, revision, interruptible,
+        std::bind_front(print_rollback, std::cref(session.client), stack, "returns"));
   });
 }
 

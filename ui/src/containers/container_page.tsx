@@ -13,14 +13,15 @@ import { Log } from '../service/log';
 import { Shell } from '../service/shell';
 import { hrefOf, projectKey } from '../state/addresses';
 import type { NodeRow } from '../state/rows';
-import { isPending, refreshAfter, useResource } from '../state/use_resource';
+import { refreshAfter, useResource } from '../state/use_resource';
 import { needsAttention } from '../state/verdict';
 import { useViewState } from '../state/view_state';
 import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { formatMemory } from '../text/sizes';
-import { type Container, ContainerPorts, containerName, labels } from './container_list';
+import { ContainerPorts, labels } from './container_list';
+import { useNetworkUsers } from './network_users';
 
 const msg = defineMessages({
   containers: ['Containers', 'Contenedores'],
@@ -119,12 +120,6 @@ function Overview({ container, node }: { container: Inspected; node: NodeRow }) 
 
 type ContainerAction = 'start' | 'stop' | 'restart' | 'rm';
 
-/** The network mode names the other container by its name, its ID or a prefix of that. */
-function sharesNetwork({ HostConfig }: Container, id: string, name: string): boolean {
-  const [kind, owner] = HostConfig?.NetworkMode?.split(':') ?? [];
-  return kind === 'container' && Boolean(owner) && (owner === name || id.startsWith(owner ?? ''));
-}
-
 function ActionForm({ action, container: { Id, Name }, node, close }: { action: ContainerAction; container: Inspected; node: NodeRow; close: () => void }) {
   const { cluster } = useViewState();
   const name = Name.replace('/', '');
@@ -132,12 +127,11 @@ function ActionForm({ action, container: { Id, Name }, node, close }: { action: 
   const execute = () => (action === 'rm' ? cluster.engine.del(`/containers/${Id}`).then(() => navigate('#/containers')) : cluster.engine.post(cluster.pathOn(node.id, `/containers/${Id}/${action}`)));
   const command = ['panal', action, ...(cluster.isLocal(node.id) ? [] : ['--node', shellQuote(node.name)]), shellQuote(name)].join(' ');
   const interrupts = action === 'stop' || action === 'restart';
-  const running = useResource<Container[]>(interrupts && cluster.pathOn(node.id, '/containers/json'), { isOnce: true });
-  const names = running.value?.filter((other) => sharesNetwork(other, Id, name)).map(containerName).sort().join(', ');
+  const { names, error, isReady } = useNetworkUsers(interrupts && node.id, (owner) => owner.Id === Id);
   const warnings = interrupts && names ? [msg(`${action}Sharers`, { names })] : [];
   return (
     <ConfirmForm
-      title={title} effects={[msg(`${action}Effect`)]} warnings={running.error ? [running.error] : warnings} command={command} submitLabel={title} isReady={!interrupts || !isPending(running)}
+      title={title} effects={[msg(`${action}Effect`)]} warnings={error ? [error] : warnings} command={command} submitLabel={title} isReady={isReady}
       execute={() => refreshAfter(execute())} close={close}
     />
   );

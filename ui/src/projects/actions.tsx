@@ -9,6 +9,7 @@ import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { deploy, setOperation } from './operations';
+import { useOutsideUsers } from './outside_users';
 import { type EditResult, type ProjectSummary, type Source, callOrThrow } from './project_api';
 import type { Project } from './project_list';
 import { Preview, saveDraft } from './source_editor';
@@ -67,6 +68,7 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   const title = msg('of', { action: msg(action), name });
   const replicasOf = (id: string) => cluster.service(id)?.labels?.['panal.stopped-replicas'] ?? cluster.service(id)?.wanted ?? 0;
   const isEnding = action === 'stop' || action === 'remove';
+  const outside = useOutsideUsers(project, () => action !== 'start');
   const execute = async () => {
     setWorking(true);
     const { Warnings = [] } = await callOrThrow<{ Warnings?: string[] }>(cluster.engine, project, action).finally(() => setWorking(false));
@@ -83,10 +85,10 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   }
   const effect = action === 'remove' && Kind === 'compose' ? 'downEffect' : `${action}Effect` as const;
   const effects = [msg(effect, { names: Workloads.map(({ Name }) => Name).join(', ') }), action === 'remove' && msg('keepsData'), isWorking && msg('working')];
-  const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit')];
+  const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit'), ...outside.warnings];
   return (
     <ConfirmForm
-      title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking}
+      title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking} isReady={outside.isReady}
       command={commandOf(project, action, replicasOf)} execute={() => refreshAfter(execute())} close={close} staysOpen
     />
   );

@@ -52,7 +52,7 @@ function actionsOf({ Kind, State, Workloads: verdicts = [] }: Project): ProjectA
   return verdicts.length ? [...running, ...stopped, ...plain, 'images', 'remove'] : [];
 }
 
-function Loaded({ project, pageKey, tab, error }: { project: Project; pageKey: string; tab: string; error: string | undefined }) {
+function Loaded({ project, pageKey, tab, error, hasNamesake }: { project: Project; pageKey: string; tab: string; error: string | undefined; hasNamesake: boolean }) {
   const { rights, info } = useViewState().cluster;
   const [action, setAction] = useState<ProjectAction>();
   const routes = useRoutes();
@@ -68,8 +68,8 @@ function Loaded({ project, pageKey, tab, error }: { project: Project; pageKey: s
     { key: 'usage', label: msg('usage'), show: () => <UsagePlots scope={scope} /> },
     { key: 'events', label: msg('events'), show: () => <Timeline scope={scope} /> },
     mayChange && { key: 'source', label: msg('source'), show: () => <SourceTab project={project} /> },
-    Kind !== 'compose' && { key: 'revisions', label: msg('revisions'), show: () => <Revisions name={name} mayChange={mayChange} /> },
-    isAdmin && info.value?.swarm !== 'worker' && { key: 'backups', label: msg('backups'), show: () => <ProjectBackups name={name} /> },
+    Kind !== 'compose' && { key: 'revisions', label: msg('revisions'), show: () => <Revisions project={project} mayChange={mayChange} /> },
+    isAdmin && info.value?.swarm !== 'worker' && { key: 'backups', label: msg('backups'), show: () => <ProjectBackups name={name} hasNamesake={hasNamesake} /> },
   );
   const buttons = mayChange && actionsOf(project).map((item) => (
     <button
@@ -97,6 +97,6 @@ export function ProjectPage({ projectKey, tab }: { projectKey: string; tab: stri
   const list = useProjects(name);
   // An address stays valid when its project is adopted, or its server creates a swarm.
   const project = list.value?.find(({ key }) => key === projectKey) ?? list.value?.find(({ NodeID }) => !node || !NodeID || NodeID === node);
-  if (project) return <Loaded project={project} pageKey={projectKey} tab={tab} error={list.error} />;
+  if (project) return <Loaded project={project} pageKey={projectKey} tab={tab} error={list.error} hasNamesake={Boolean(list.value?.some((other) => other !== project))} />;
   return list.value ? <NotFound /> : <div class="page"><LoadState of={list} /></div>;
 }

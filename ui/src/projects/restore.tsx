@@ -12,6 +12,11 @@ import { shellQuote } from '../text/shell_quote';
 
 const msg = defineMessages({
   title: ['Restore this project', 'Restaurar este proyecto'],
+  namesake: [
+    'Another project is named {name} too, and a restore by that name would replace the data of both. Restore the volumes one at a time instead:',
+    'Otro proyecto también se llama {name}, y restaurar por ese nombre reemplazaría los datos de ambos. Restaura los volúmenes de uno en uno:',
+  ],
+  storage: ['Storage', 'Datos'],
   backup: ['Backup', 'Copia'],
   none: ['The target has no backups.', 'El destino no tiene copias.'],
   restore: ['Restore', 'Restaurar'],
@@ -85,7 +90,7 @@ function LastRestore({ name }: { name: string }) {
   );
 }
 
-export function ProjectBackups({ name }: { name: string }) {
+export function ProjectBackups({ name, hasNamesake }: { name: string; hasNamesake: boolean }) {
   const { engine } = useViewState().cluster;
   const status = useBackupStatus();
   const { Target, State } = status.value ?? {};
@@ -100,7 +105,8 @@ export function ProjectBackups({ name }: { name: string }) {
     <>
       {Target && <LastRestore name={name} />}
       <Backups status={status} />
-      {Target && <Table title={msg('title')} headings={[msg('backup')]} rows={rows} right="admin" empty={list.value ? msg('none') : ''}><LoadState of={list} /></Table>}
+      {Target && hasNamesake && <p>{msg('namesake', { name })} <a href="#/storage">{msg('storage')}</a></p>}
+      {Target && !hasNamesake && <Table title={msg('title')} headings={[msg('backup')]} rows={rows} right="admin" empty={list.value ? msg('none') : ''}><LoadState of={list} /></Table>}
     </>
   );
 }

@@ -9,8 +9,9 @@ import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { isBusy, rollBack } from './operations';
+import { useOutsideUsers } from './outside_users';
 import { Plan } from './plan';
-import { type PlanEntry, callOrThrow, stackPath } from './project_api';
+import { type PlanEntry, type ProjectSummary, callOrThrow, stackPath } from './project_api';
 
 const msg = defineMessages({
   revision: ['Revision {n}', 'Revisión {n}'],
@@ -40,14 +41,16 @@ function useDiff(Name: string, From: number, To: number) {
   return useLoad(`${From} ${To}`, async (signal) => (await callOrThrow<{ Plan?: PlanEntry[] }>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? [], { isOnce: true });
 }
 
-function Rollback({ name, revision, latest, close }: { name: string; revision: number; latest: number; close: () => void }) {
+function Rollback({ project, revision, latest, close }: { project: ProjectSummary; revision: number; latest: number; close: () => void }) {
+  const { Name: name } = project;
   const { engine } = useViewState().cluster;
   const diff = useDiff(name, latest, revision);
   const check = useLoad('check', () => engine.post<{ Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&dry-run=1`)), { isOnce: true });
+  const outside = useOutsideUsers(project, (service) => Boolean(diff.value?.some((entry) => entry.kind === 'container' && entry.name === `${name}_${service}`)));
   return (
     <ConfirmForm
-      title={msg('back', { n: revision })} effects={[msg(diff.value?.length === 0 ? 'same' : 'volumes')]} warnings={check.error ? [check.error] : check.value?.Warnings ?? []}
-      isReady={Boolean(diff.value && check.value)} command={`panal stack rollback ${shellQuote(name)} ${revision}`} submitLabel={msg('go')}
+      title={msg('back', { n: revision })} effects={[msg(diff.value?.length === 0 ? 'same' : 'volumes')]} warnings={check.error ? [check.error] : [...check.value?.Warnings ?? [], ...outside.warnings]}
+      isReady={Boolean(diff.value && check.value) && outside.isReady} command={`panal stack rollback ${shellQuote(name)} ${revision}`} submitLabel={msg('go')}
       execute={() => Promise.resolve(void rollBack(engine, name, revision))} close={close}
     >
       <LoadState of={diff} />
@@ -68,18 +71,19 @@ function Diff({ name, revision, previous }: { name: string; revision: number; pr
 }
 
 /** `previous` is the next older revision in the history, whose numbers may have gaps, or 0 if there is none. */
-function Details({ name, revision, previous, latest, canRestore }: { name: string; revision: number; previous: number; latest: number; canRestore: boolean }) {
+function Details({ project, revision, previous, latest, canRestore }: { project: ProjectSummary; revision: number; previous: number; latest: number; canRestore: boolean }) {
   const [isConfirming, setConfirming] = useState(false);
-  if (isConfirming) return <Rollback name={name} revision={revision} latest={latest} close={() => setConfirming(false)} />;
+  if (isConfirming) return <Rollback project={project} revision={revision} latest={latest} close={() => setConfirming(false)} />;
   return (
     <div class="revision-details">
-      {previous > 0 || revision === 1 ? <Diff name={name} revision={revision} previous={previous} /> : <p class="muted">{msg('oldest')}</p>}
+      {previous > 0 || revision === 1 ? <Diff name={project.Name} revision={revision} previous={previous} /> : <p class="muted">{msg('oldest')}</p>}
       {canRestore && <button type="button" class="button" onClick={() => setConfirming(true)}>{msg('back', { n: revision })}</button>}
     </div>
   );
 }
 
-export function Revisions({ name, mayChange }: { name: string; mayChange: boolean }) {
+export function Revisions({ project, mayChange }: { project: ProjectSummary; mayChange: boolean }) {
+  const { Name: name } = project;
   const [open, setOpen] = useState(0);
   const history = useResource<{ Revisions: Revision[] }>(stackPath(name, 'revisions'), { pollMs: 5000 });
   const rows = [...history.value?.Revisions ?? []].reverse();
@@ -95,7 +99,7 @@ export function Revisions({ name, mayChange }: { name: string; mayChange: boolea
               <span class={`cut ${Failed ? 'bad' : 'muted'}`}>{[i === 0 && msg('current'), Failed && msg('failed'), Restored > 0 && msg('restored', { n: Restored }), User].filter(Boolean).join(', ')}</span>
               <span class="muted small"><Ago since={secondsOf(Time)} /></span>
             </button>
-            {open === n && <Details name={name} revision={n} previous={rows[i + 1]?.Number ?? 0} latest={rows[0]?.Number ?? 0} canRestore={mayChange && !isBusy(name) && i > 0 && Services > 0} />}
+            {open === n && <Details project={project} revision={n} previous={rows[i + 1]?.Number ?? 0} latest={rows[0]?.Number ?? 0} canRestore={mayChange && !isBusy(name) && i > 0 && Services > 0} />}
           </li>
         ))}
       </ul>

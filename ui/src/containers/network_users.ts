@@ -1,0 +1,19 @@
+// Finds the containers that use the network of others, and lose it when those stop or are replaced.
+import { isPending, useResource } from '../state/use_resource';
+import { useViewState } from '../state/view_state';
+import { type Container, containerName } from './container_list';
+
+/** The network mode names the other container by its name, its ID or a prefix of that. */
+function sharesNetwork({ HostConfig }: Container, owner: Container): boolean {
+  const [kind, reference] = HostConfig?.NetworkMode?.split(':') ?? [];
+  return kind === 'container' && Boolean(reference) && (reference === containerName(owner) || owner.Id.startsWith(reference ?? ''));
+}
+
+/** `names` lists the running containers on the node for which `isAffected` holds together with their owner. */
+export function useNetworkUsers(node: string | false, isAffected: (owner: Container, user: Container) => boolean) {
+  const { cluster } = useViewState();
+  const running = useResource<Container[]>(node !== false && cluster.pathOn(node, '/containers/json'), { isOnce: true });
+  const all = running.value ?? [];
+  const users = all.filter((user) => all.some((owner) => sharesNetwork(user, owner) && isAffected(owner, user)));
+  return { names: users.map(containerName).sort().join(', '), error: running.error, isReady: node === false || !isPending(running) };
+}
