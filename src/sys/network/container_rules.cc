@@ -133,19 +133,27 @@ std::vector<std::string> ContainerRules::namespaces() const {
   return out;
 }
 
-// Returns whether it had to restore anything.
-static Result<bool> restore_missing_rules(DnsRedirect dns, const std::optional<VipTable>& vips) {
-  bool restored = false;
-  if (dns.udp_port != 0 && !nft::has_rules({Family::kIp, nft::kDnsTable})) {
-    TRYV(nft::redirect_dns(dns.udp_port, dns.tcp_port));
-    restored = true;
-  }
-  if (vips && !nft::has_rules({Family::kIp, nft::kVipTable})) {
+// `known` is the table's identity at the last look, and is updated for the next one.
+static bool is_intact(const char* table, std::string& known) {
+  const std::string found = nft::table_identity({Family::kIp, table});
+  const bool is_same = !found.empty() && (known.empty() || found == known);
+  known = is_same ? found : "";
+  return is_same;
+}
+
+// Returns whether it had to restore anything. This function blocks.
+Result<bool> ContainerRules::inspect(NamespaceRules& rules, const std::optional<VipTable>& vips) {
+  // The generation is read first, so that any later change causes another inspection.
+  TRY(const uint32_t generation, nft::generation());
+  if (std::exchange(rules.inspected_generation, generation) == generation) return false;
+  const bool lacks_dns = rules.dns.udp_port != 0 && !is_intact(nft::kDnsTable, rules.dns_table);
+  const bool lacks_vips = vips && !is_intact(nft::kVipTable, rules.vip_table);
+  if (lacks_dns) TRYV(nft::redirect_dns(rules.dns.udp_port, rules.dns.tcp_port));
+  if (lacks_vips) {
     nft::remove_vip_table();
     TRYV(recreate_vips(*vips));
-    restored = true;
   }
-  return restored;
+  return lacks_dns || lacks_vips;
 }
 
 Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
@@ -153,30 +161,23 @@ Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
   const auto known = rules_.find(ns_path);
   if (known == rules_.end()) co_return false;
   const auto vips = vips_.find(ns_path);
-  struct Inspection {
-    uint32_t generation = 0;  // From before the inspection, so that any later change causes another one.
-    bool restored = false;
-  };
-  auto work = [ns_path, rules = known->second,
-               table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<Inspection> {
+  NamespaceRules inspected = known->second;
+  auto work = [&, table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<bool> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(const uint32_t generation, nft::generation());
-    if (generation == rules.inspected_generation) return Inspection{generation};
-    TRY(const bool restored, restore_missing_rules(rules.dns, table));
-    return Inspection{generation, restored};
+    return inspect(inspected, table);
   };
-  const auto inspection = co_await blocking(loop_, work);
+  const auto restored = co_await blocking(loop_, work);
 
   const auto current = rules_.find(ns_path);
   if (current == rules_.end()) co_return false;  // The container was removed meanwhile.
   // The namespace is gone, so there is nothing left to repair.
-  if (!inspection && !exists(ns_path)) {
+  if (!restored && !exists(ns_path)) {
     rules_.erase(current);
     co_return false;
   }
-  if (!inspection) co_return fail(inspection.error());
-  current->second.inspected_generation = inspection->generation;
-  co_return inspection->restored;
+  // track_dns_redirect() does not wait for the mutex, so that a container's start waits for no other one.
+  if (restored && current->second.dns == inspected.dns) current->second = std::move(inspected);
+  co_return restored;
 }
 
 }  // namespace panal

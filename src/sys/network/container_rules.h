@@ -15,6 +15,7 @@ namespace panal {
 // The rules that present a container's DNS server on port 53.
 struct DnsRedirect {
   uint16_t udp_port = 0, tcp_port = 0;  // 0 if the server itself listens on port 53.
+  bool operator==(const DnsRedirect&) const = default;
 };
 
 class ContainerRules {
@@ -35,8 +36,8 @@ class ContainerRules {
   void forget(const std::string& ns_path);
 
   std::vector<std::string> namespaces() const;
-  // Reloads the DNS redirect and the virtual IPs if their rules are gone, and returns true if it
-  // did. The next count_requests() restores a missing request counter.
+  // Reloads the DNS redirect and the virtual IPs if their tables were flushed or replaced, and returns true
+  // if it did. The next count_requests() restores a missing request counter.
   Task<Result<bool>> repair(std::string ns_path);
 
  private:
@@ -45,7 +46,9 @@ class ContainerRules {
     // The kernel increments a ruleset's generation with each change, so an unchanged one needs no second
     // look.
     uint32_t inspected_generation = 0;
+    std::string dns_table = {}, vip_table = {};  // Their identities at that look. Empty for a new table.
   };
+  static Result<bool> inspect(NamespaceRules& rules, const std::optional<VipTable>& vips);
   Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
 
   AsioLoop& loop_;

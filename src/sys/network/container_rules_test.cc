@@ -8,7 +8,6 @@
 
 #include "sys/netlink/namespaces.h"
 #include "sys/nft/dns_rules.h"
-#include "sys/nft/ruleset_inspection.h"
 
 namespace panal {
 
@@ -21,12 +20,10 @@ static Fd create_test_namespace() {
   return ns;
 }
 
-// Returns the ruleset's generation after the change.
-static uint32_t load_test_redirect(const std::string& ns_path, DnsRedirect redirect) {
+static void load_test_redirect(const std::string& ns_path, DnsRedirect redirect) {
   const auto entered = NamespaceGuard::enter(ns_path);
   REQUIRE(entered);
   CHECK(nft::redirect_dns(redirect.udp_port, redirect.tcp_port));
-  return nft::generation().value();
 }
 
 TEST_CASE("container rules: two overlapping changes by the daemon are not another program's" *
@@ -39,9 +36,9 @@ TEST_CASE("container rules: two overlapping changes by the daemon are not anothe
   Scope scope;
   ContainerRules rules(loop, scope);
   const auto test = [&]() -> Task<void> {
-    const uint32_t generation = load_test_redirect(path, redirect);
+    load_test_redirect(path, redirect);
     CHECK(co_await rules.set_vips(vips));
-    rules.track_dns_redirect(path, redirect, generation);
+    rules.track_dns_redirect(path, redirect);
     CHECK(co_await rules.repair(path) == false);
 
     load_test_redirect(path, {1, 2});

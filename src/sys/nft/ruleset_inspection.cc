@@ -55,12 +55,16 @@ std::optional<std::string> table_comment(const TableName& table) {
   return out;
 }
 
-bool has_rules(const TableName& table) {
-  bool found = false;
+std::string table_identity(const TableName& table) {
+  bool has_rules = false;
   (void)dump(
-      NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, table.first, [&](const nlmsghdr*) { found = true; },
+      NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, table.first, [&](const nlmsghdr*) { has_rules = true; },
       [&](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_RULE_TABLE, table.second.c_str()); });
-  return found;
+  std::string handle;
+  (void)dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, table.first, [&](const nlmsghdr* h) {
+    if (has_rules && table_of(h) == table) handle = payload_of(find_attribute(h, NFTA_TABLE_HANDLE));
+  });
+  return handle;
 }
 
 Result<uint32_t> generation() {
