@@ -4,6 +4,7 @@
 
 #include "api/body.h"
 #include "api/stacks/turn.h"
+#include "base/json_path.h"
 #include "daemon/client_job.h"
 #include "git/report.h"
 #include "io/event.h"
