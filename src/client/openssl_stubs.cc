@@ -67,6 +67,20 @@ CALL(int, SSL_read_ex, (SSL * ssl, void* into, size_t size, size_t* read), (ssl,
 CALL(int, SSL_write_ex, (SSL * ssl, const void* data, size_t size, size_t* written),
      (ssl, data, size, written))
 CALL(int, SSL_shutdown, (SSL * ssl), (ssl))
+CALL(int, SSL_up_ref, (SSL * ssl), (ssl))
+CALL(BIO*, SSL_get_rbio, (const SSL* ssl), (ssl))
+CALL(BIO*, SSL_get_wbio, (const SSL* ssl), (ssl))
+CALL(void, SSL_set0_wbio, (SSL * ssl, BIO* bio), (ssl, bio))
+
+CALL(const BIO_METHOD*, BIO_f_buffer, (), ())
+CALL(BIO*, BIO_new, (const BIO_METHOD* method), (method))
+CALL(int, BIO_up_ref, (BIO * bio), (bio))
+CALL(int, BIO_free, (BIO * bio), (bio))
+CALL(BIO*, BIO_push, (BIO * bio, BIO* next), (bio, next))
+CALL(BIO*, BIO_pop, (BIO * bio), (bio))
+CALL(long, BIO_ctrl, (BIO * bio, int command, long number, void* data), (bio, command, number, data))
+CALL(long, BIO_int_ctrl, (BIO * bio, int command, long number, int value), (bio, command, number, value))
+CALL(int, BIO_test_flags, (const BIO* bio, int flags), (bio, flags))
 
 CALL(STACK_OF(X509) *, SSL_get_peer_cert_chain, (const SSL* ssl), (ssl))
 CALL(long, SSL_ctrl, (SSL * ssl, int command, long number, void* data), (ssl, command, number, data))
