@@ -47,9 +47,13 @@ std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& li
   };
   const bool has_loopback_port =
       std::ranges::any_of(fault.closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
+  const bool has_finished_starting =
+      !use.served.empty() && std::ranges::all_of(use.served, [&listeners](uint16_t port) {
+        return std::ranges::count(listeners.reachable, port) > 0;
+      });
   const bool lacks_route_port = use.routed.contains(0);
-  const bool listens_elsewhere =
-      lacks_route_port || has_loopback_port || std::ranges::any_of(listeners.reachable, is_unexpected);
+  const bool listens_elsewhere = lacks_route_port || has_loopback_port || has_finished_starting ||
+                                 std::ranges::any_of(listeners.reachable, is_unexpected);
   const bool has_served_port = has_lost_port(fault) || std::ranges::any_of(fault.closed, was_served);
   // A site fails while its port is closed, and this program is known to open ports.
   const bool may_be_misrouted = std::ranges::find_first_of(fault.closed, use.routed) != fault.closed.end() &&

@@ -62,6 +62,11 @@ TEST_CASE("port fault: a debug port is not elsewhere if the previous release wor
   CHECK(overdue_uptime({.published = {80}, .served = {3000}}, {3000}) == "settled");
 }
 
+TEST_CASE("port fault: a server that has opened all ports of the previous release has finished starting") {
+  CHECK(overdue_uptime({.published = {80}, .routed = {3000}, .served = {80}}, {80}) == "settled");
+  CHECK(overdue_uptime({.published = {80, 9090}, .routed = {3000}, .served = {80, 9090}}, {9090}) == "long");
+}
+
 TEST_CASE("port fault: publishing the right port does not hide a route's wrong one") {
   const PortFacts listeners{
       .reachable = {3000}, .loopback = {}, .uptime = Uptime::kSettled, .published_late = {3000}};
