@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "sys/netlink/namespaces.h"
+#include "sys/network/ruleset_watch.h"
 #include "sys/nft/dns_rules.h"
 
 namespace panal {
@@ -44,6 +45,9 @@ TEST_CASE("container rules: two overlapping changes by the daemon are not anothe
     load_test_redirect(path, {1, 2});
     CHECK(co_await rules.repair(path) == true);
     CHECK(co_await rules.repair(path) == false);
+
+    CHECK(co_await run_nft(loop, path, "flush chain ip lb refusals"));
+    CHECK(co_await rules.repair(path) == true);
     loop.stop();
   };
   loop.post([&] { scope.spawn(test()); });

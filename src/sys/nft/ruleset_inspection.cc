@@ -56,15 +56,16 @@ std::optional<std::string> table_comment(const TableName& table) {
 }
 
 std::string table_identity(const TableName& table) {
-  bool has_rules = false;
+  size_t rule_count = 0;
   (void)dump(
-      NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, table.first, [&](const nlmsghdr*) { has_rules = true; },
+      NFNL_SUBSYS_NFTABLES, NFT_MSG_GETRULE, table.first, [&](const nlmsghdr*) { ++rule_count; },
       [&](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_RULE_TABLE, table.second.c_str()); });
-  std::string handle;
+  std::string identity;
   (void)dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, table.first, [&](const nlmsghdr* h) {
-    if (has_rules && table_of(h) == table) handle = payload_of(find_attribute(h, NFTA_TABLE_HANDLE));
+    if (rule_count > 0 && table_of(h) == table)
+      identity = fmt::format("{}{}", payload_of(find_attribute(h, NFTA_TABLE_HANDLE)), rule_count);
   });
-  return handle;
+  return identity;
 }
 
 Result<uint32_t> generation() {

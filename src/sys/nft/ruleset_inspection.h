@@ -15,8 +15,8 @@ using TableName = std::pair<Family, std::string>;
 std::optional<std::string> table_comment(const TableName& table);
 inline bool table_exists(const TableName& table) { return table_comment(table).has_value(); }
 
-// Returns bytes that differ for each new table of that name. They are empty if the table is missing, has no
-// rules or cannot be read.
+// Returns bytes that change if the table is replaced or loses a rule. They are empty if the table is missing,
+// has no rules or cannot be read.
 std::string table_identity(const TableName& table);
 
 // Returns the namespace's transaction counter. If it is unchanged, so is the ruleset.
