@@ -99,31 +99,37 @@ bool print_home_hint(const Session& session) {
   return true;
 }
 
-void warn_about_network_users(const client::Client& client, const std::string& stack,
-                              const compose::Plan& plan) {
-  if (std::ranges::count(plan, "container", &compose::PlannedChange::kind) == 0) return;
+std::vector<NetworkUser> list_network_users(const client::Client& client, const std::string& stack) {
   const auto info = client::ProjectApi(client, stack).inspect();
-  if (!info || !info->home) return;
+  if (!info || !info->home) return {};
   const Result<Json> running =
       client.with_timeout(10s).get("/panal/nodes/" + info->home->node_id + "/engine/containers/json");
-  if (!running) return;
+  if (!running) return {};
   const auto is_own = [&stack](const Json& container) {
     return string_at(container, {"Labels", compose::label::kProject}) == stack;
   };
   const auto name_of_container = [](const Json& container) {
     return join(strings_at(container, {"Names"}), ",").erase(0, 1);
   };
+  std::vector<NetworkUser> users;
   for (const Json& owner : array_at(*running, {})) {
+    if (!is_own(owner)) continue;
     const std::string service =
         compose::scoped_name(stack, string_at(owner, {"Labels", compose::label::kService}));
-    if (!is_own(owner) || std::ranges::count(plan, service, &compose::PlannedChange::name) == 0) continue;
     for (const Json& user : array_at(*running, {}))
       if (!is_own(user) &&
           string_at(user, {"HostConfig", "NetworkMode"}) == "container:" + string_at(owner, {"Id"}))
-        print_stack_warning(escape_control_characters(fmt::format(
-            "the container {} loses the network of {}: \"panal doctor\" then shows how to repair it",
-            name_of_container(user), name_of_container(owner))));
+        users.push_back({name_of_container(user), name_of_container(owner), service});
   }
+  return users;
+}
+
+void warn_about_network_users(const std::vector<NetworkUser>& users, const compose::Plan& plan) {
+  for (const NetworkUser& user : users)
+    if (std::ranges::count(plan, user.owner_service, &compose::PlannedChange::name) > 0)
+      print_stack_warning(escape_control_characters(fmt::format(
+          "the container {} loses the network of {}: \"panal doctor\" then shows how to repair it", user.name,
+          user.owner_name)));
 }
 
 void add_fields_at_home(const client::ProjectApi& api, const std::string& from, const std::string& to,

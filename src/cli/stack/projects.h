@@ -12,10 +12,14 @@ Result<bool> remove_project(const client::Client& client, const std::string& sta
 
 // Says where the services are that a list of swarm services lacks. Returns false if there are none.
 bool print_home_hint(const Session& session);
-// Names the containers of other projects that share the network of one that the plan replaces. It says
-// nothing if the home's containers cannot be listed.
-void warn_about_network_users(const client::Client& client, const std::string& stack,
-                              const compose::Plan& plan);
+// A container of another project that shares the network of one of the stack's containers.
+struct NetworkUser {
+  std::string name, owner_name;
+  std::string owner_service;  // As a plan names it.
+};
+// The result is empty if the home's containers cannot be listed.
+std::vector<NetworkUser> list_network_users(const client::Client& client, const std::string& stack);
+void warn_about_network_users(const std::vector<NetworkUser>& users, const compose::Plan& plan);
 // Adds the fields that differ to the plan's containers, if the user may read both releases.
 void add_fields_at_home(const client::ProjectApi& api, const std::string& from, const std::string& to,
                         compose::Plan& plan);

@@ -28,7 +28,7 @@ static std::string describe_cause(const client::RevisionInfo& revision) {
 
 static void print_last_deployment(const client::StackHistoryInfo& history, const StackDeployment& last) {
   if (last.is_active())
-    return print_escaped_line(last.is_atomic() ? "An atomic deployment is in progress."
+    return print_escaped_line(last.is_atomic() ? "A deployment is in progress. It is undone if it fails."
                                                : "A deployment is in progress.");
   // One whose client has written the services has made one revision, and its rollback another.
   const uint64_t last_revision = last.base_revision + (last.has_plan()                              ? 0
@@ -37,8 +37,7 @@ static void print_last_deployment(const client::StackHistoryInfo& history, const
   const bool is_latest = history.revisions.empty() || history.revisions.back().number <= last_revision ||
                          history.revisions.back().deployment == last.id;
   if (!is_latest || last.failure.message.empty()) return;
-  print_escaped_line(fmt::format("The last {}deployment has failed: {}", last.is_atomic() ? "atomic " : "",
-                                 last.failure.message));
+  print_escaped_line("The last deployment has failed: " + last.failure.message);
   for (const std::string& line : compose::format_failure_output(last.failure)) print_escaped_line(line);
   if (!last.undo_error.empty()) print_escaped_line("Its undo has failed: " + last.undo_error);
 }
@@ -112,8 +111,8 @@ Result<int> diff_stack(Session& session) {
 
 // ---- stack rollback
 
-static void print_rollback(const client::Client& client, const std::string& stack, std::string_view verb,
-                           const client::StackApi::Rollback& rollback) {
+static void print_rollback(const std::string& stack, const std::vector<NetworkUser>& network_users,
+                           std::string_view verb, const client::StackApi::Rollback& rollback) {
   const compose::Plan plan = compose::read_rollback(rollback);
   if (plan.empty()) {
     print_escaped_line(fmt::format("The stack {} already equals revision {}.", stack, rollback.revision));
@@ -127,7 +126,7 @@ static void print_rollback(const client::Client& client, const std::string& stac
     std::fflush(stdout);
     for (const std::string& warning : rollback.warnings)
       print_stack_warning(escape_control_characters(warning));
-    warn_about_network_users(client, stack, plan);
+    warn_about_network_users(network_users, plan);
   }
 }
 
@@ -136,17 +135,18 @@ Result<int> roll_back_stack(Session& session) {
   const std::string& stack = args.positional[0];
   const std::string revision = args.positional.size() > 1 ? args.positional[1] : "";
   TRY(compose::DeployOptions options, stack_wait_options(args));
+  // The rollback begins to replace containers as soon as it is accepted.
+  const std::vector<NetworkUser> network_users = list_network_users(session.client, stack);
   if (args.get_bool("dry-run")) {
     TRY(const auto rollback,
         client::StackApi(session.client, stack).roll_back({revision}, client::StackApi::Mode::kDryRun));
-    print_rollback(session.client, stack, "would return", rollback);
+    print_rollback(stack, network_users, "would return", rollback);
     return 0;
   }
   if (!args.get_bool("detach")) options.wait = compose::WaitMode::kStack;
   return compose::run_interruptibly(stack, options, [&](const compose::DeployOptions& interruptible) {
-    return compose::roll_back_stack(
-        session.client, stack, revision, interruptible,
-        std::bind_front(print_rollback, std::cref(session.client), stack, "returns"));
+    return compose::roll_back_stack(session.client, stack, revision, interruptible,
+                                    std::bind_front(print_rollback, stack, network_users, "returns"));
   });
 }
 

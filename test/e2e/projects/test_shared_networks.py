@@ -71,6 +71,7 @@ class SharedNetworkTest(ProjectCase):
         self.assertNotIn("container arr_p", arr.deploy().check().out)
         self.assertIn("arr-p-1 loses the network of gluetun", self.panal("stack", "rollback", "--dry-run", "vpn").check().err)
         self.assertNotIn("loses the network", self.panal("stack", "rollback", "--dry-run", "arr", "1").check().err)
+        self.assertIn("arr-p-1 loses the network of gluetun", self.panal("stack", "rollback", "vpn").check().err)
 
     def test_a_deployment_recreates_a_container_that_has_lost_its_network(self):
         vpn, arr = self.start_both()
