@@ -74,7 +74,9 @@ DoctorReport ProblemEvaluator::evaluate(const LeaderReports& reports, const Prob
     report = check_swarm(manager->store(), swarm_facts(*manager, probes, has_leader.value_or(knows_leader)));
   } else if (swarm_.is_member() && !swarm_.is_locked()) {
     report.notes.emplace_back(
-        "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
+        swarm_.is_connected()
+            ? "Only this node was checked. Run `panal doctor` on a manager to check the swarm."
+            : "Only this node was checked. The swarm can be checked once a manager is reachable.");
   }
   report.problems.insert(report.problems.begin(), probes.own_problems.begin(), probes.own_problems.end());
   report.hints.insert(report.hints.begin(), probes.own_hints.begin(), probes.own_hints.end());
