@@ -1,6 +1,7 @@
 """`panal node add`, over real SSH connections."""
 
 import os
+import shutil
 import subprocess
 import unittest
 
@@ -95,6 +96,17 @@ class NodeAddFaultTest(_NodeAddCase):
         self.assertEqual(self.laptop.sh("panal info -f '{{.Swarm.NodeAddr}}'").line, "127.0.23.77")
         self.add("10.77.0.2").check()
         self.assertEqual(self.nodes(), ["node1", "Ready", "Leader", "node2", "Ready"])
+
+    def test_it_warns_of_a_program_that_the_swarm_needs(self):
+        self.laptop.install().check()
+        self.assertNotIn("WARNING", self.add("10.77.0.2").check().err)
+        shutil.copy(shutil.which("restic"), self.laptop.path("/usr/bin"))
+        self.laptop.sh("mkdir /nas && panal backup target /nas", timeout=120).check()
+        warnings = self.add("--role manager 10.77.0.2").check().err
+        self.assertIn("10.77.0.2 needs restic", warnings)
+        self.assertNotIn("needs git", warnings)
+        shutil.copy(shutil.which("restic"), self.systems.host(2).path("/usr/bin"))
+        self.assertNotIn("WARNING", self.add("10.77.0.2").check().err)
 
     def test_hosts_that_cannot_join(self):
         self.laptop.install().check()
