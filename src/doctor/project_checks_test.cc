@@ -85,6 +85,12 @@ TEST_CASE("doctor: a container that a deployment has not created is a hint") {
     c.now += 1min;
     CHECK(c.is_quiet());
   }
+  SUBCASE("the home has just moved") {
+    c.history().meta.updated = c.now;
+    CHECK(c.is_quiet());
+    c.now += 5s;
+    CHECK(c.check().hints.size() == 1);
+  }
   SUBCASE("the last deployment has not seen all containers") {
     c.history().home_releases.back().containers.pop_back();
     CHECK(c.is_quiet());

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "agent/volumes/retention.h"
 #include "base/path.h"
 #include "base/shell_words.h"
@@ -133,9 +135,24 @@ Result<> check_none_is_active(ObjectEdit& edit, bool abandons) {
   return write_state(edit, std::move(*active));
 }
 
+// A restore pauses the backups. After the download, it also replaces the containers and holds the tasks.
+static bool is_caused_by(const State& state, const Problem& problem) {
+  if (problem.kind == ProblemKind::kBackupPaused) return true;
+  if (state.position.step == Step::kPrepare) return false;
+  if (problem.kind == ProblemKind::kProjectChanged) return problem.object == "stack/" + state.project;
+  const auto is_object = [&problem](const RecordedSpec& recorded) {
+    return problem.object == "service/" + recorded.spec.name;
+  };
+  return problem.kind == ProblemKind::kServiceTasks &&
+         (std::ranges::any_of(state.restored.services, is_object) ||
+          std::ranges::any_of(state.previous.services, is_object));
+}
+
 void check_progress(const ObjectTable& objects, DoctorReport& report) {
   const std::optional<State> state = find_active(ObjectEdit(objects));
   if (!state) return;
+  for (std::vector<Problem>* list : {&report.problems, &report.hints})
+    std::erase_if(*list, [&state](const Problem& other) { return is_caused_by(*state, other); });
   Problem problem{.kind = ProblemKind::kRestore,
                   .message = fmt::format("The project {} is being restored, and the backups wait for that.",
                                          state->project),

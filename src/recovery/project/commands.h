@@ -19,7 +19,7 @@ Task<Result<>> begin_undo(const BackupContext& context, std::string project, std
 
 // For `backup resume`. Fails while a restore is active, unless `abandons` ends it where it is.
 Result<> check_none_is_active(ObjectEdit& edit, bool abandons);
-// Adds the problem of an active restore.
+// Adds the problem of an active restore, in place of those that it causes.
 void check_progress(const ObjectTable& objects, DoctorReport& report);
 
 }  // namespace panal::project_restore

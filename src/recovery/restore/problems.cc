@@ -150,7 +150,7 @@ void check_restore(const RestoreState& restore, const Store* store, DoctorReport
   // that.
   for (std::vector<Problem>* list : {&report.problems, &report.hints})
     for (Problem& problem : *list)
-      if (problem.kind == ProblemKind::kProjectChanged)
+      if (is_incomplete && problem.kind == ProblemKind::kProjectChanged)
         problem.fix.insert(0, "First provide the data that a container waits for in `panal backup status`. ");
   for (const RestoreItem& entry : restore.items)
     if (!entry.newer_data_on.empty()) report.problems.push_back(describe_newer_data(entry));

@@ -117,6 +117,7 @@ class ComposeTest(ProjectRestoreCase):
         self.upgrade_badly()
         self.begin_and_wait_in_stop()
         self.assertFails(self.panal("backup", "resume"), "the restore of project shop")
+        self.assertEqual({"restore", "backup-paused"} & set(self.problems()), {"restore"})
         self.host.kill9()
         os.remove(self.log + "/gate")
         self.host.start()
