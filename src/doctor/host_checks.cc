@@ -427,11 +427,12 @@ void check_membership(const HostFacts& facts, Problems& out) {
   }
   // On a manager, the checks of the whole swarm report a missing leader.
   if (!swarm.is_connected && !swarm.is_manager)
-    out.push_back({ProblemKind::kConnection,
-                   fmt::format("This node has no connection to the leader and receives no tasks{}.",
-                               swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
-                   "Fix that cause and the other problems. If none is known, run this on a manager.",
-                   {"panal doctor"}});
+    out.push_back(
+        {ProblemKind::kConnection,
+         fmt::format("This node has no connection to the leader and receives no tasks{}.",
+                     swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
+         "Start the managers if they are down, and fix the other problems. If they are up, run this on one.",
+         {"panal doctor"}});
   if (swarm.needs_address && !swarm.has_address) out.push_back(changed_address(swarm));
   if (!swarm.own_interface.empty()) out.push_back(address_on_own_interface(facts));
 
