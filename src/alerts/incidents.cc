@@ -178,7 +178,8 @@ std::vector<std::vector<Problem>> IncidentTracker::find_new_groups(const Input& 
         is_sent(sighting.problem))
       continue;
     const Problem& cause = find_root_cause(sighting, subjects, input).problem;
-    if (is_sent(cause) || is_roaming_absence(cause, input)) {
+    if (sighting.problem.alerting == Alerting::kExplained || is_sent(cause) ||
+        is_roaming_absence(cause, input)) {
       sighting.last_explained = input.now;
       continue;
     }

@@ -102,7 +102,7 @@ static std::string name_deployment(const StackHistory& history, const StackDeplo
 }
 
 // The service's own problem raises the only alert. A paused update and a closed port have no subject, because
-// they do not explain the failures of routes, so the alert is held instead.
+// they do not explain the failures of routes.
 static void attribute_to_failed_service(const Service& service, const DoctorReport& report,
                                         Problem& problem) {
   const ProblemSubject subject = ProblemSubject::service(service.meta.id);
@@ -112,7 +112,7 @@ static void attribute_to_failed_service(const Service& service, const DoctorRepo
   };
   if (std::ranges::count(report.problems, subject, &Problem::subject) == 0 &&
       std::ranges::any_of(report.problems, is_of_service))
-    problem.alerting = Alerting::kHeld;
+    problem.alerting = Alerting::kExplained;
 }
 
 static void check_failed_deployment(const Store& store, const StackHistory& history, DoctorReport& report) {

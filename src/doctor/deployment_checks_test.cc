@@ -124,7 +124,7 @@ TEST_CASE("doctor: a failed deployment that was applied in full is a problem unt
   CHECK(c.check().problems.at(0).caused_by == ProblemCauses{ProblemSubject::service(c.web)});
   CHECK(c.check().problems.at(0).alerting == Alerting::kNormal);
   const Problem paused{.kind = ProblemKind::kUpdatePaused, .object = "service/shop_web"};
-  CHECK(c.check({.problems = {paused}}).problems.at(1).alerting == Alerting::kHeld);
+  CHECK(c.check({.problems = {paused}}).problems.at(1).alerting == Alerting::kExplained);
   const Problem silent{
       .kind = ProblemKind::kServicePortClosed, .object = "service/shop_web", .alerting = Alerting::kHeld};
   CHECK(c.check({.problems = {silent}}).problems.at(1).alerting == Alerting::kNormal);

@@ -45,8 +45,9 @@ inline bool from_name(std::string_view name, ProblemExtent& extent) {
 
 enum class Alerting {
   kNormal,
-  kHeld,   // It may be a false alarm. It opens no incident yet, but keeps one open.
-  kNever,  // A person has caused it on purpose.
+  kHeld,       // It may be a false alarm. It opens no incident yet, but keeps one open.
+  kExplained,  // The alert of another problem covers it. Its own delay begins when that problem ends.
+  kNever,      // A person has caused it on purpose.
 };
 
 // `kind` and `object` identify a problem for as long as it lasts. All other fields may change meanwhile.

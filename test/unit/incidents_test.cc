@@ -406,6 +406,16 @@ TEST_CASE("alerts: a held problem opens no incident but keeps one open, and an i
   CHECK(f.open.empty());
 }
 
+TEST_CASE_FIXTURE(IncidentFixture, "alerts: an explained problem must outlast its cause by the delay") {
+  Problem failure{.kind = ProblemKind::kDeploymentFailed, .alerting = Alerting::kExplained};
+  pass(10min, {kCrashingService, failure});
+  failure.alerting = Alerting::kNormal;
+  pass(delay - 10s, {failure});
+  CHECK(sent.size() == 1U);
+  pass(20s, {failure});
+  CHECK(sent.size() == 2U);
+}
+
 TEST_CASE_FIXTURE(IncidentFixture, "incidents: a lasting problem does not mute the others of its alert") {
   std::vector<Problem> problems;
   for (const char* name : {"a", "b", "c", "d", "e"})
