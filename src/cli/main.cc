@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 
 #include "base/suggest.h"
@@ -314,16 +315,23 @@ static int run(int argc, char** argv) {
   return dispatch(invocation, args);
 }
 
-}  // namespace panal::cli
-
-int main(int argc, char** argv) {
+static int run_and_report(int argc, char** argv) {
   try {
-    const int code = panal::cli::run(argc, argv);
-    if (code == 0) panal::cli::flush_or_exit();
+    const int code = run(argc, argv);
+    if (code == 0) flush_or_exit();
     return code;
   } catch (const std::exception& error) {
     // Boost.JSON throws when a response lacks a member or has one of another type.
-    panal::cli::print_error(std::string("unexpected error: ") + error.what());
+    print_error(std::string("unexpected error: ") + error.what());
     return 1;
   }
+}
+
+}  // namespace panal::cli
+
+// Exit handlers would free what detached threads still use, such as OpenSSL's state under a TLS relay.
+int main(int argc, char** argv) {
+  const int code = panal::cli::run_and_report(argc, argv);
+  std::fflush(stdout);
+  std::_Exit(code);
 }
