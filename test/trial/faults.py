@@ -149,14 +149,16 @@ def hang_share(trial: Trial, random: Random) -> None:
     print(f"    node{node}", flush=True)
     host = trial.machines.host(node)
     host.load("alpine")
+    household.run("panal tag alpine gallery", node)
     mounted = contextlib.ExitStack()
     share = mounted.enter_context(HangingShare(host))
-    household.run(f"panal run -d --name gallery --init --network none -v {share.path}:/photos:ro alpine sleep 86400", node)
+    household.run(f"panal run -d --name gallery --init --network none -v {share.path}:/photos:ro gallery sleep 86400", node)
 
     def repair() -> None:
         share.resume()
-        household.run("panal rm -f gallery", node)
+        household.run("panal rm -f gallery && panal image rm gallery", node)
         mounted.close()
+        household.back_up_off_site()  # The backups would otherwise report the gallery's image once its node is lost.
     share.hang()
     update = host.stream("run", "--rm", "--network", "none", "-v", share.path + ":/photos", "alpine", "true")
     trial.wait_until_working()
