@@ -12,9 +12,6 @@
 
 namespace panal {
 
-// A restore moves a home right after it has created the containers, which the node has yet to report.
-static constexpr Duration kHomeMoveDelay = std::chrono::seconds(5);
-
 // A machine that has joined again and is down has the problem of its node.
 static bool has_lost_home(const Store& store, const StackHistory& history) {
   const RecordedHome* current = history.home ? history.current_home() : nullptr;
@@ -89,7 +86,6 @@ void check_projects(const Store& store, const WorkloadFindings& findings, WallTi
                     DoctorReport& report) {
   for (const auto& [project, history] : store.stacks) {
     if (has_lost_home(store, history)) report.problems.push_back(lost_home_problem(history));
-    if (!has_elapsed(now, history.meta.updated, kHomeMoveDelay)) continue;
     const RecordedHome* recorded = find_settled_home(history, now);
     const Node* node = recorded ? stacks::find_home_node(store, *history.home) : nullptr;
     if (!node || node->state != NodeState::kReady) continue;

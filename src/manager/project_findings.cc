@@ -7,10 +7,11 @@
 
 namespace panal {
 
-// A deployment polls the home itself, so it can end before the node's facts have reached the leader.
+// A deployment or a restore polls the home itself, so it can end before the node's facts reach the leader.
 static constexpr Duration kHomeFactsDelay = std::chrono::seconds(5);
 
 const RecordedHome* find_settled_home(const StackHistory& history, WallTime now) {
+  if (!has_elapsed(now, history.meta.updated, kHomeFactsDelay)) return nullptr;
   const RecordedHome* current = history.home ? history.current_home() : nullptr;
   const auto is_recent = [now](const StackDeployment& deployment) {
     return deployment.is_open() || !has_elapsed(now, deployment.state_changed, kHomeFactsDelay);
