@@ -45,6 +45,10 @@ def swarm_faults(machines: Machines) -> Iterator[str]:
     for node in response.json:
         if node["Status"]["State"] != "ready" or node.get("ManagerStatus", {}).get("Reachability") == "unreachable":
             yield f"{node['Description'].get('Hostname', node['ID'])} is not ready"
+    # The fault of the next step would pause an update that is still monitored.
+    for service in machines.host(MANAGER).api("GET", "/services").expect().json:
+        if service.get("UpdateStatus", {}).get("State") in ("updating", "rollback_started"):
+            yield f"the update of {service['Spec']['Name']} has not ended"
     runs = [task["CurrentState"] for task in machines.tasks("home_job", running=False) if task["CurrentState"] in ("Complete", "Failed", "Rejected")]
     if runs and runs[0] != "Complete":
         yield "the last run of the cron job has failed"
