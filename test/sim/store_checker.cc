@@ -1,5 +1,7 @@
 // Implements StoreChecker: the invariants of tasks, addresses and ports that every committed write must
 // preserve.
+#include <algorithm>
+
 #include "model/cluster_state.h"
 #include "network/ipv4.h"
 #include "sim/checkers.h"
@@ -22,9 +24,22 @@ static void check_overlays_are_distinct(SimWorld& world, const Store& store) {
   }
 }
 
+// Whether the command was made from an earlier state of the store or of one of its tasks.
+static bool is_stale(const Store& store, const Command& command) {
+  const auto is_stale_task = [&store](const Change& change) {
+    if (change.kind != Kind::kTask || !change.base_version) return false;
+    const ClusterTask* task = store.task(change.id);
+    return *change.base_version != (task ? task->meta.version : 0);
+  };
+  return command.base_index.value_or(store.index) != store.index ||
+         std::ranges::any_of(command.changes, is_stale_task);
+}
+
 bool StoreChecker::apply(raft::Index index, const Command& command) {
-  if (command.base_index && *command.base_index != store_.index)
-    return store_.apply(index, command).has_value();  // The plan is stale and has no effect.
+  if (is_stale(store_, command)) {
+    if (store_.apply(index, command)) world_.violate("the store has accepted a stale write");
+    return false;
+  }
   const Store& old = store_;
   for (const auto& c : command.changes) {
     const auto* object = c.object ? std::get_if<ClusterTask>(&*c.object) : nullptr;
