@@ -73,7 +73,7 @@ class Host:
         self.client, self.client_plugins = DOCKER, os.path.join(CLIENTS, PLUGINS)
         self.images, self.engine, self.engine_flags, self.name = images, engine, list(engine_flags), name
         self.wired, self.name_server = wired, name_server
-        self.engine_environment = {}
+        self.engine_environment, self.panal_environment = {}, {}
         self.streams, self.cgroups, self.engine_pid = [], [], 0
         self.process = None
 

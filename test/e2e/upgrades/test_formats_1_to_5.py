@@ -1,7 +1,7 @@
 """Data that earlier releases stored opens whole: a sample of each format (test/compat, listed in docs/internals/storage-formats.md) is given to this
 build as if the machines had lost power and been upgraded before they started again.
 
-The samples' certificates end 90 days after they were made, so the engines live in the days after that (that_day.c).
+The samples' certificates end 90 days after they were made, so the engines and the `panal` client live in the days after that (that_day.c).
 """
 
 import datetime
@@ -53,6 +53,7 @@ class OldCluster(Cluster):
         with open(host.engine, "w") as file:
             file.write(f"#!/bin/sh\nLD_PRELOAD={clock} THAT_DAY={self.seconds_off} exec {lab.ENGINE} \"$@\"\n")
         os.chmod(host.engine, 0o755)
+        host.panal_environment = {"LD_PRELOAD": clock, "THAT_DAY": str(self.seconds_off)}
         host.start()
 
     @staticmethod
