@@ -183,6 +183,8 @@ class SwarmInterruptionTest(MigrationCase):
         rows = self.swarm.host(3).sh("cat /proc/$(pgrep -f '[s]leep 7777')/root/data/rows").check().out
         self.assertEqual(self.ledger.missing_in(rows), [])
         until(lambda: {(node["Spec"]["Availability"], node["Status"]["State"]) for node in self.manager.api("GET", "/nodes").json} == {("active", "ready")}, "all nodes are active")
+        listed = self.manager.docker("node", "ls", "--format", "{{.Hostname}} {{.ID}}").check().lines
+        self.assertEqual(sorted(line.split()[0] for line in listed), ["node1", "node2", "node3"], listed)
 
     def test_a_fault_at_each_step(self):
         faults = {"kill": lambda: self.manager.sh(KILL), "power cut of the first manager": lambda: self.cut_power(1), "power cut of the worker": lambda: self.cut_power(3)}
