@@ -119,7 +119,7 @@ void run_plugin(const std::string& name, std::vector<std::string> args, const cl
   }
   const auto exit_code = run_until_exit(program, std::move(args));
   if (!exit_code) print_error(exit_code.error().message);
-  std::exit(exit_code.value_or(1));
+  std::_Exit(exit_code.value_or(1));
 }
 
 }  // namespace panal::cli
