@@ -137,7 +137,7 @@ Result<> check_none_is_active(ObjectEdit& edit, bool abandons) {
 
 // A restore pauses the backups. After the download, it also replaces the containers and holds the tasks.
 static bool is_caused_by(const State& state, const Problem& problem) {
-  if (problem.kind == ProblemKind::kBackupPaused) return true;
+  if (problem.kind == ProblemKind::kBackupPaused) return state.has_paused_backups;
   if (state.position.step == Step::kPrepare) return false;
   if (problem.kind == ProblemKind::kProjectChanged) return problem.object == "stack/" + state.project;
   const auto is_object = [&problem](const RecordedSpec& recorded) {
