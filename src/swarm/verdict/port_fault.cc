@@ -16,10 +16,12 @@ bool has_lost_port(const PortFault& fault) {
   return std::ranges::find_first_of(fault.closed, fault.listeners.lost) != fault.closed.end();
 }
 
+static auto is_reachable_in(const PortFacts& listeners) {
+  return [&listeners](uint16_t port) { return std::ranges::count(listeners.reachable, port) > 0; };
+}
+
 static std::vector<uint16_t> find_needed_closed_ports(const PortUse& use, const PortFacts& listeners) {
-  const auto listens = [&listeners](uint16_t port) {
-    return std::ranges::count(listeners.reachable, port) > 0;
-  };
+  const auto listens = is_reachable_in(listeners);
   const bool has_no_listener = std::ranges::none_of(use.published, listens);
   std::set<uint16_t> closed = use.routed;
   for (const uint16_t port : use.published) {
@@ -48,9 +50,7 @@ std::optional<PortFault> find_port_fault(const PortUse& use, const PortFacts& li
   const bool has_loopback_port =
       std::ranges::any_of(fault.closed, [&fault](uint16_t port) { return is_on_loopback(fault, port); });
   const bool has_finished_starting =
-      !use.served.empty() && std::ranges::all_of(use.served, [&listeners](uint16_t port) {
-        return std::ranges::count(listeners.reachable, port) > 0;
-      });
+      !use.served.empty() && std::ranges::all_of(use.served, is_reachable_in(listeners));
   const bool lacks_route_port = use.routed.contains(0);
   const bool listens_elsewhere = lacks_route_port || has_loopback_port || has_finished_starting ||
                                  std::ranges::any_of(listeners.reachable, is_unexpected);
