@@ -417,15 +417,14 @@ class TrickTest(CopyCase):
 
 
 class DeepTreeTest(CopyCase):
-    long = True  # The container's shell needs much CPU time to create the tree.
-
     def test_deep_folders(self):
         # AppArmor would write each path out in full, for each step of each getcwd(): minutes
-        self.box("--security-opt", "apparmor=unconfined", script="mkdir /t; cd /t; i=0; while [ $i -lt 1500 ]; do mkdir d && cd d || exit; i=$((i+1)); done; echo ready; sleep 1000")
+        deep = "/t" + "/d" * 1500
+        self.box("--security-opt", "apparmor=unconfined", script=f"mkdir -p {deep} && cd {deep} || exit; echo ready; sleep 1000")
         self.host.wait_logs("box", "ready")
         self.assertEqual(len(entries(self.archive("GET", "/t/d").body)), 1500)
         if not lab.IS_DOCKERD:
-            self.sh("cd /proc/1/cwd; i=0; while [ $i -lt 1000 ]; do mkdir d && cd -P d || exit 1; i=$((i+1)); done")
+            self.sh("cd /proc/1/cwd && mkdir -p " + "d/" * 1000)
             with self.assertRaises(http.client.IncompleteRead):  # longer than any path: the archive is cut off, not ended
                 self.archive("GET", "/t/d")
         self.assertTrue(self.host.engine_is_alive())
