@@ -16,9 +16,10 @@ static constexpr Duration kAlertInterval = 5s, kHeartbeatUrlInterval = 1min;
 static constexpr Duration kFailedSaveDelay = 1min;
 static constexpr size_t kMaxProblemsInMessage = 10, kMaxQueuedMessages = 20, kMaxStoredTitles = 100;
 
-static std::string state_text(const ObjectTable& objects) {
+// A returning leader may write the same text again, and objects outside a swarm have no version.
+static std::string identify_state(const ObjectTable& objects) {
   const auto state = objects.find(AlertState::kObjectId);
-  return state == objects.end() ? "" : state->second.text;
+  return state == objects.end() ? "" : std::to_string(state->second.meta.version) + " " + state->second.text;
 }
 
 Task<void> AlertSender::run(CancelToken& stop) {
@@ -42,10 +43,10 @@ void AlertSender::load(AlertSettings settings) {
   }
   // This daemon's own writes may be committed late, and are then older than its memory.
   if (auto stored = objects.get<AlertState>();
-      (!stored || stored->author != author_) && state_text(objects.table()) != loaded_state_) {
+      (!stored || stored->author != author_) && identify_state(objects.table()) != loaded_state_) {
     if (!stored) log::error("the stored state of the alerts cannot be read, so open alerts are sent again");
     state_ = std::move(stored).value_or(AlertState{});
-    loaded_state_ = state_text(objects.table());
+    loaded_state_ = identify_state(objects.table());
     tracker_ = {};
   }
   state_.author = author_;

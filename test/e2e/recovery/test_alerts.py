@@ -161,3 +161,41 @@ class IncidentTest(AlertCase):
         nodes.power_on(4)
         self.assertEqual(self.wait_alerts("resolved", 1)["ID"], alert["ID"])
         self.assertEqual(self.titles("firing"), [alert["Title"]])
+
+
+class ReturningLeaderTest(AlertCase):
+    managers, workers = 2, 0
+
+    def hand_over(self, old, new):
+        """Neither daemon restarts."""
+        self.wait(lambda: not self.cluster.host(old).api("GET", "/panal/alerts").json["Channels"][0]["Queued"], "the delivery is recorded")
+        self.panal("node", "promote", f"node{new}", node=old).check()
+        self.cluster.wait_manager(new)
+        self.wait(lambda: self.panal("node", "demote", f"node{old}", node=new).code == 0, f"node{old} is demoted")
+        self.wait(lambda: self.cluster.leader(asked=[new]) == new, f"node{new} leads")
+
+    def about(self, status, service):
+        return [alert for alert in self.receiver.alerts(status) if f"service {service} " in alert["Title"]]
+
+    def break_service(self, name, leader):
+        self.panal("service", "create", "-d", "--name", name, "--restart-delay", "100ms", "alpine", "false", node=leader).check()
+        self.wait(lambda: self.about("firing", name), f"{name} has an alert")
+
+    def remove_service(self, name, leader):
+        self.panal("service", "rm", name, node=leader).check()
+        self.wait(lambda: self.about("resolved", name), f"the alert of {name} is resolved")
+
+    def test_it_forgets_what_another_leader_has_resolved(self):
+        self.form_swarm(2)
+        self.add(self.receiver.url + "/hook")
+        self.panal("alerts", "delay", "3s").check()
+        self.break_service("first", leader=1)
+        self.remove_service("first", leader=1)
+        self.hand_over(1, 2)
+        self.break_service("second", leader=2)
+        self.hand_over(2, 1)
+        self.remove_service("second", leader=1)  # The stored state is now the same as before the first change of the leader.
+        self.hand_over(1, 2)
+        self.break_service("third", leader=2)
+        self.remove_service("third", leader=2)
+        self.assertEqual([len(self.about(status, "second")) for status in ("firing", "resolved")], [1, 1])
