@@ -11,6 +11,9 @@ from household import VOLUMES, Chore
 from lab import LabError
 from machines import LAPTOP, MANAGER, SERVERS
 
+# A backup may be running when its server stops, as after a CA rotation. It retries four times for an item, and twice for the index.
+INTERRUPTED_BACKUP_SECONDS = (4 + 2) * 31
+
 
 def power_cut(trial: Trial, random: Random) -> None:
     node = random.choice([trial.household.primary(), *trial.machines.numbers])
@@ -140,7 +143,7 @@ def lose_backup_target(trial: Trial, _: Random) -> None:
         trial.household.back_up_off_site()
     trial.outside.storage.stop(22)
     trial.household.chores.append(Chore("the backup server is off", repair))
-    trial.household.back_up_off_site()
+    trial.household.back_up_off_site(extra_seconds=INTERRUPTED_BACKUP_SECONDS)
 
 
 def hang_share(trial: Trial, random: Random) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 
 from machines import LAPTOP, MANAGER, SERVERS, Machines, number_of
 from outside import ALERT_DELAY_SECONDS, Outside
-from talk import Result, until
+from talk import SLOW, Result, until
 
 SITE = "home.test"
 USER, PASSWORD = "ana", "a long password"
@@ -94,11 +94,11 @@ class Household:
     def run(self, script: str, node: int = MANAGER, stdin: str | None = None) -> str:
         return str(self.machines.shell(node, script, stdin).check().line)
 
-    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+    def wait(self, condition: Callable[[], Any], what: str, extra_seconds: float = 0) -> Any:
         def pause_and_test() -> Any:
             time.sleep(0.2)  # The daemons need the CPU more than the test does.
             return condition()
-        return until(pause_and_test, what, PATIENCE_SECONDS)
+        return until(pause_and_test, what, PATIENCE_SECONDS + extra_seconds / SLOW)
 
     def open_chores(self) -> list[Chore]:
         self.chores = [chore for chore in self.chores if chore.lasts()]
@@ -203,9 +203,9 @@ class Household:
     def backup_status(self) -> dict[str, Any]:
         return dict(self.machines.host(MANAGER).api("GET", "/panal/backups").expect().json)
 
-    def back_up_off_site(self) -> None:
+    def back_up_off_site(self, extra_seconds: float = 0) -> None:
         request = self.machines.host(MANAGER).api("POST", "/panal/backups/run").expect().json
-        self.wait(lambda: self.backup_status()["State"]["ServedBackup"] >= request, "the backup ends")
+        self.wait(lambda: self.backup_status()["State"]["ServedBackup"] >= request, "the backup ends", extra_seconds)
 
     def primary(self) -> int:
         return number_of(self.volume_status(VOLUMES[0])["Primary"])
