@@ -111,7 +111,7 @@ Task<Result<>> ProjectClient::hand_over(std::string predecessor) {
   CO_TRYV(co_await send(
       [&](const Context& context) { return stacks::begin_deployment(context, kProjectName, start); }));
   if (!find_deployment()) co_return fail(Code::kConflict, "it has lost its turn");
-  co_return co_await send([&](const Context& context) -> Result<Command> {
+  const auto send_plan = [&](const Context& context) -> Result<Command> {
     if (!stacks::check_is_sending(context.store, kProjectName, id)) return Command();
     const auto awaited = command.waits ? stacks::Awaited::kYes : stacks::Awaited::kNo;
     Result<DeploymentPlan> plan = rollback ? stacks::plan_rollback(context, kProjectName, *rollback, awaited)
@@ -119,7 +119,13 @@ Task<Result<>> ProjectClient::hand_over(std::string predecessor) {
     if (!plan) return fail(plan.error());
     plan->timeout_seconds = command.timeout / 1s;
     return stacks::hand_over_deployment(context, kProjectName, id, std::move(*plan));
-  });
+  };
+  // A former leader that has hung does not know the deployment yet, and so has nothing to send.
+  for (;;) {
+    CO_TRYV(co_await send(send_plan));
+    if (!stacks::check_is_sending(user_.store, kProjectName, id)) co_return Result<>{};
+    CO_TRYV(co_await pause());
+  }
 }
 
 // ---- The removal
