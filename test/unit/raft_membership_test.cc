@@ -26,6 +26,24 @@ static Message response_to(Group& g, const Message& m) {
   return std::exchange(g.in_flight, {}).front();
 }
 
+TEST_CASE("the server with the longest log is elected although it has the lowest term") {
+  Group g;
+  g.bootstrap(3);
+  REQUIRE(g.leader() == 1);
+  g.isolated = {3};
+  REQUIRE(g.write("a").has_value());
+  g.isolated = {2, 3};
+  g[1].propose(g.now, "b", [](Result<Index>) {});
+  g.step();
+  for (const Id id : {1, 2, 3}) g.crash(id);
+  g.at(2).disk.stable.term += 10;
+  g.at(3).disk.stable.term += 20;
+  g.isolated.clear();
+  for (const Id id : {1, 2, 3}) g.boot(id);
+  CHECK(g.write("c").has_value());
+  g.wait_for_agreement({1, 2, 3});
+}
+
 TEST_CASE("a leader that crashes while promoting the second manager is elected again") {
   for (const bool has_empty_log : {false, true}) {
     CAPTURE(has_empty_log);

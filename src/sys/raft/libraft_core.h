@@ -2,6 +2,7 @@
 // these bugs:
 // - libraft records a membership change under the first index of its batch, so each change starts a batch.
 // - Its rejection of a stale leader contains an uninitialized last index, so the shim fills it in.
+// - Its rejection of a stale pre-vote lacks the higher term, so the shim fills it in.
 // - A server that is not a voter in its own configuration neither votes nor forgets a silent leader, so the
 //   shim does both.
 // - It mishandles stray vote results and followers that have lost their log, so those messages are dropped.

@@ -97,7 +97,9 @@ static void emit_message(struct praft* p, const struct raft_message* m) {
       out.pre_vote = m->request_vote.pre_vote;
       break;
     case RAFT_REQUEST_VOTE_RESULT:
-      out.term = m->request_vote_result.term;
+      /* libraft 0.22.1 responds to a pre-vote with the request's term, even if its own is higher. The server
+       * with the longest log would never learn that its term is too low, and no other can be elected. */
+      out.term = p->refusing ? raft_current_term(&p->raft) : m->request_vote_result.term;
       out.granted = m->request_vote_result.vote_granted;
       out.pre_vote = m->request_vote_result.pre_vote;
       break;
