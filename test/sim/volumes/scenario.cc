@@ -129,7 +129,8 @@ class Scenario {
                                                 : explain_unconverged();
       converged_checks = reason.empty() ? converged_checks + 1 : 0;
       if (round == 3) is_writing_ = false;
-      if (world_.timeline.now >= deadline) return world_.violate("no convergence: " + reason);
+      if (world_.timeline.now >= deadline)
+        return world_.violate("no convergence: " + reason + "\n" + world_.describe());
       world_.run_for(1s);
     }
     if (!world_.leader()) world_.violate("the swarm has lost its leader without a fault");
@@ -388,7 +389,10 @@ class Scenario {
   // The replicas must know that they are as new as a backup, because a removed primary's reports are lost.
   void check_lag_after_export() {
     if (!find_replicated_primary()) return;
-    const ClusterVolume volume = store().volumes.begin()->second;
+    ClusterVolume volume = store().volumes.begin()->second;
+    // The target of an abandoned move stays a replica for a moment, even if it cannot take snapshots.
+    std::erase_if(volume.replicas,
+                  [this](const std::string& id) { return !host_of(id).disk.supports_snapshots; });
     const auto exported = commands_.export_volume(volume);
     if (!exported) return world_.violate("an export has failed");
     const auto seems_older = [&] { return commands_.reports_replica_before(volume, *exported); };
