@@ -52,8 +52,11 @@ class RestoreFollower {
 
   // The item goes on from an older copy. Its newer one stays, unless the restore has set that data aside.
   void keep_newer_copy(const ItemDecision& restore, BackupItem record) {
-    const bool is_set_aside = !restore.saved_as.empty() && !record.has_vanished() &&
-                              (!record.is_per_node() || record.node_id == restore.node_id);
+    // Since the last backup, other data may have taken the item's place.
+    const bool was_in_place = !record.has_vanished() &&
+                              (!record.is_per_node() || record.node_id == restore.node_id) &&
+                              compare_origins(record, restore.origin, record.is_file) == DataLoss::kNone;
+    const bool is_set_aside = was_in_place && !restore.saved_as.empty();
     if (record.copy.snapshot == restore.snapshot || is_set_aside || !record.has_data() ||
         record.kind == BackupKind::kImage)
       return;

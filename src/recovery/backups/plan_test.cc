@@ -68,6 +68,24 @@ TEST_CASE("backup plan: the restore of an item that was set aside keeps the copy
   CHECK(previous.items[1].loss == DataLoss::kOverwritten);
 }
 
+TEST_CASE("backup plan: a restore over a recreated volume keeps the last copy of the removed one") {
+  const DataOrigin original{.created = WallTime(1h)}, recreated{.created = WallTime(2h)};
+  const auto restore_over = [&](const DataOrigin& origin) {
+    BackupManifest previous;
+    previous.items = {{.name = "db", .node_id = "a", .copy = {"later", {}, 1}, .id = "db"}};
+    previous.items[0].origin = original;
+    ItemDecision restore{.item_id = "db", .snapshot = "first", .node_id = "a", .origin = origin};
+    restore.saved_as = "db-before-restore";
+    apply_decisions({restore}, nullptr, previous);
+    return previous.items;
+  };
+  CHECK(restore_over(original).size() == 1);
+  const auto items = restore_over(recreated);
+  REQUIRE(items.size() == 2);
+  CHECK(items[1].copy.snapshot == "later");
+  CHECK(items[1].has_vanished());
+}
+
 TEST_CASE("backup plan: a restore onto a disk that has returned keeps the disk's last copy") {
   const Store store;
   const DataOrigin mount_point{.created = WallTime(1h), .mounts = {"/"}},
