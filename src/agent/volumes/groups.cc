@@ -6,6 +6,9 @@
 
 namespace panal {
 
+// After a boot or a move, the members of a group become ready one after the other.
+static constexpr Duration kMemberWait = 20s;
+
 void update_companions(const VolumeContext& context, VolumeCopy& copy) {
   const std::vector<VolumeUser> users = context.host.users(copy.id());
   if (users.empty()) return;
@@ -51,6 +54,14 @@ Group find_ready_group(const VolumeCopies& copies, const CopyPtr& copy, Members 
   Group group = find_group(copies, copy, members);
   std::erase_if(group, [&](const CopyPtr& member) { return member != copy && !member->is_primary(); });
   return group;
+}
+
+Task<Group> wait_for_group(const VolumeContext& context, CopyPtr copy, Members members) {
+  const auto is_complete = [&] {
+    return std::ranges::none_of(find_group(context.copies, copy, members), &VolumeCopy::is_preparing);
+  };
+  (void)co_await context.copies.changed.wait_until(context.loop, is_complete, kMemberWait);
+  co_return find_ready_group(context.copies, copy, members);
 }
 
 Duration group_interval(const Group& group) {

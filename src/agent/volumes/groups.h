@@ -26,6 +26,9 @@ enum class Members {
 Group find_group(const VolumeCopies& copies, const CopyPtr& copy, Members members);
 // The same without the other copies that are not ready.
 Group find_ready_group(const VolumeCopies& copies, const CopyPtr& copy, Members members);
+// Returns the ready group once no member is being prepared, or after a limit. Every snapshot needs this,
+// because a replica takes a member that a version does not name for one that has left the group.
+Task<Group> wait_for_group(const VolumeContext& context, CopyPtr copy, Members members);
 // Returns the time between the group's snapshots: the shortest interval, or more if transfers are slow.
 Duration group_interval(const Group& group);
 

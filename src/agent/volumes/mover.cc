@@ -118,7 +118,7 @@ Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
   if (copy->record.sealed_by_move != move.id) {
     // The leader has stopped only the tasks, so other containers may still use the volume.
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
-    const Group group = find_ready_group(context_.copies, copy, Members::kProtected);
+    const Group group = co_await wait_for_group(context_, copy, Members::kProtected);
     const GroupLock lock = co_await lock_group(context_.loop, group);
     if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
     CO_TRYV(co_await seal(copy, group, move.id));

@@ -54,7 +54,7 @@ Task<Result<std::string>> VolumeRestores::stage_and_replace(Group targets, Fill 
     CO_TRYV(co_await fill(copy, std::move(dir)));
   }
   const Members members = targets.size() > 1 ? Members::kAll : Members::kProtected;
-  const Group group = find_ready_group(context_.copies, targets.front(), members);
+  const Group group = co_await wait_for_group(context_, targets.front(), members);
   const auto is_member = [&group](const CopyPtr& copy) { return std::ranges::count(group, copy) > 0; };
   if (term->is_cancelled() || !std::ranges::all_of(targets, is_member))
     co_return not_primary_error(*targets.front());

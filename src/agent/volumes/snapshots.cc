@@ -11,8 +11,6 @@
 
 namespace panal {
 
-// After a boot or a move, the members of a group become ready one after the other.
-static constexpr Duration kMemberWait = 20s;
 static constexpr size_t kBranchIdLength = 16;
 
 Result<> VolumeSnapshots::check_supported() const {
@@ -43,11 +41,7 @@ Task<Result<>> VolumeSnapshots::run_hooks(Group group, Hook hook) {
 Task<Result<>> VolumeSnapshots::take(CopyPtr copy, SnapshotPlan plan) {
   CO_TRYV(check_supported());
   update_companions(context_, *copy);
-  const auto is_complete = [&] {
-    return std::ranges::none_of(find_group(context_.copies, copy, plan.members), &VolumeCopy::is_preparing);
-  };
-  (void)co_await context_.copies.changed.wait_until(context_.loop, is_complete, kMemberWait);
-  const Group group = find_ready_group(context_.copies, copy, plan.members);
+  const Group group = co_await wait_for_group(context_, copy, plan.members);
   const bool runs_hooks = plan.hooks != SnapshotPlan::Hooks::kSkip;
   if (runs_hooks)
     for (const CopyPtr& member : group) member->primary.last_attempt = context_.loop.now();
