@@ -137,7 +137,10 @@ static std::string explain_need_for_user(const VolumeGroup& group, const VolumeS
   // The primary must be known to obey its lease, and have stopped renewing it.
   const bool is_renewing = !group.is_lost(volume.primary) && group.observations.lease_remaining(volume) > 0s;
   if (!volume.is_lease_enforced || is_renewing) return advise_user(group, status);
-  if (std::ranges::count(volume.stale_replicas, replica) > 0)
+  // A replica from before an earlier failover lacks all later writes, and is about to set its data aside.
+  const SnapshotId snapshot = group.snapshot_on(volume, replica);
+  const bool has_diverged = snapshot.epoch < volume.epoch && !descends_from(volume, snapshot);
+  if (has_diverged || std::ranges::count(volume.stale_replicas, replica) > 0)
     return fmt::format("the replica of volume {} on {} is too old for an automatic failover; {}", volume.name,
                        group.name_of(replica), advise_user(group, status));
   // The failover would give up writes, and the services would still be down.

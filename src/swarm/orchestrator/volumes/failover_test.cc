@@ -51,6 +51,30 @@ TEST_CASE("volume failover: a replica that has fallen behind is left to a person
   CHECK(c.task_node() == "b");
 }
 
+TEST_CASE("volume failover: a replica that an earlier failover has left behind is left to a person") {
+  FailoverCluster c;
+  c.deploy({{"failover", "auto"}, {"replicas", "2"}});
+  c.run_primary(1min, /*is_in_sync=*/true);
+  c.lose("c");
+  c.lose("a");
+  c.pass(1min);
+  REQUIRE(c.volume().primary == "b");
+  c.report("b", {2, 1});
+  c.observations.record_renewal(c.volume(), 0, c.mono());
+  c.run();
+  c.lose("b");
+  c.pass(1min);
+
+  bool has_diverged = false;
+  SUBCASE("it has the snapshot from which the epoch began") {}
+  SUBCASE("it has a later one") { has_diverged = true; }
+  c.set_state("c", NodeState::kReady);
+  c.report("c", {1, has_diverged ? 2U : 1U});
+  c.pass(1h);
+  CHECK(c.volume().primary == (has_diverged ? "b" : "c"));
+  if (has_diverged) CHECK(c.summary().message.contains("on c is too old for an automatic failover"));
+}
+
 TEST_CASE("volume failover: only the time in which the primary ran counts as lag") {
   FailoverCluster c;
   Labels options = {{"failover", "auto"}, {"interval", "2s"}};
