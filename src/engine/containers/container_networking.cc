@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/containers/container_namespaces.h"
@@ -327,30 +328,51 @@ Task<void> ContainerNetworking::reserve_recorded() {
   co_await networks.endpoints().remove_stale_veths(ids, host_interfaces);
 }
 
+// Recreates the missing interfaces and the port rules of a running container. It goes on after an error, and
+// returns the last one.
+Task<Result<>> ContainerNetworking::restore(LivePtr live, bool is_retry) {
+  Container draft = live->record;
+  Result<> outcome;
+  bool needs_update = is_retry;  // An earlier attempt may have recreated an interface.
+  for (auto& [name, endpoint] : draft.networks) {
+    const auto recreated = co_await deps_.networks.endpoints().restore(draft, name, endpoint);
+    if (!recreated) outcome = fail(wrap("reconnect to network " + name, recreated.error()));
+    needs_update |= recreated.value_or(false);
+  }
+  if (needs_update) {
+    if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
+      outcome = fail(wrap("update the network configuration", reconciled.error()));
+    store_best_effort(live, draft);
+  }
+  if (!live->record.ports.empty())  // the rules may have been flushed
+    if (auto published = co_await deps_.networks.kernel().publish(live->record.ports); !published)
+      outcome = fail(wrap("publish the ports", published.error()));
+  co_return outcome;
+}
+
+Task<void> ContainerNetworking::retry_restore(LivePtr live) {
+  const Container& c = live->record;
+  const auto pid = c.state.pid;
+  for (Backoff backoff(1s, 60s);;) {
+    co_await sleep_unless_cancelled(host_.loop, backoff.next_delay(), stop_);
+    if (stop_.is_cancelled()) co_return;
+    const auto lock = co_await live->mutex.lock(host_.loop);
+    if (live->removed || !is_up(c.state.phase) || c.state.pid != pid) co_return;
+    if (!co_await restore(live, /*is_retry=*/true)) continue;
+    log::info("restored the container's networks", {{"container", c.id}});
+    co_return;
+  }
+}
+
 Task<void> ContainerNetworking::adopt(LivePtr live) {
   Networks& networks = deps_.networks;
   const Container& c = live->record;
-  Container draft = c;
-  bool reconnected = false;
   co_await networks.endpoints().remove_stale_subinterfaces(c);
-  for (auto& [name, endpoint] : draft.networks) {
-    const auto restored = co_await networks.endpoints().restore(draft, name, endpoint);
-    if (!restored)
-      log::warn("failed to reconnect the container to its network",
-                {{"container", c.id}, {"network", name}, {"error", restored.error().message}});
-    reconnected |= restored.value_or(false);
+  if (const auto restored = co_await restore(live, /*is_retry=*/false); !restored) {
+    log::warn("failed to restore the container's networks; retrying",
+              {{"container", c.id}, {"error", restored.error().message}});
+    retries_.spawn(retry_restore(live));
   }
-  // At least one missing interface was recreated, so the routes, ports and files in /etc are updated too.
-  if (reconnected) {
-    if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
-      log::warn("failed to update the container's network configuration after a reconnect",
-                {{"container", c.id}, {"error", reconciled.error().message}});
-    store_best_effort(live, draft);
-  }
-  if (!c.ports.empty())  // the rules may have been flushed
-    if (auto published = co_await networks.kernel().publish(c.ports); !published)
-      log::warn("failed to restore the container's published ports",
-                {{"container", c.id}, {"error", published.error().message}});
   // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   // This fails harmlessly for a container that has no network namespace of its own.
   if (networks.resolver().is_needed_by(c) || deps_.etc_files.lists_embedded_resolver(c))

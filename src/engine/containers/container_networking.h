@@ -38,13 +38,17 @@ class ContainerNetworking final : public StaticAllocations {
   // can get them, and undoes every connect that the previous daemon did not record.
   Task<void> reserve_recorded();
   // Restores the interfaces, port rules and DNS server of a container that was found running. That also
-  // undoes a disconnect that the previous daemon did not record.
+  // undoes a disconnect that the previous daemon did not record. After a failure, it keeps trying in the
+  // background until the run ends.
   Task<void> adopt(LivePtr live);
   // Passes a change of the host's resolv.conf on to a running container that has not edited its own.
   Task<void> follow_host_resolver(LivePtr live);
 
   std::set<std::string> static_addresses(const std::string& network_name) const override;
   std::set<std::pair<std::string, uint16_t>> static_ports() const override;
+
+  void shutdown() { stop_.cancel(); }
+  bool is_idle() const { return retries_.size() == 0; }
 
  private:
   Task<Result<>> create_interfaces(Container& draft);
@@ -54,9 +58,13 @@ class ContainerNetworking final : public StaticAllocations {
   Task<void> disconnect_running(LivePtr live, std::string name);
   void store_best_effort(const LivePtr& live, const Container& draft);
   Task<Result<>> finish_change(LivePtr live);
+  Task<Result<>> restore(LivePtr live, bool is_retry);
+  Task<void> retry_restore(LivePtr live);
 
   const ContainerHost& host_;
   Deps deps_;
+  CancelToken stop_;
+  Scope retries_;
 };
 
 }  // namespace panal

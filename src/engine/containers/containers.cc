@@ -101,6 +101,7 @@ void Containers::shutdown() {
   driver_.shutdown();
   health_checks_.shutdown();
   mounts_.shutdown();
+  networking_.shutdown();
   conmon_pool_.shutdown();
   logs_.shutdown();
   records_.flush();
@@ -108,7 +109,8 @@ void Containers::shutdown() {
 
 bool Containers::is_idle() const {
   return lifecycle_.is_idle() && driver_.is_idle() && remover_.is_idle() && health_checks_.is_idle() &&
-         execs_.is_idle() && mounts_.is_idle() && logs_.is_idle() && conmon_pool_.is_idle();
+         execs_.is_idle() && mounts_.is_idle() && networking_.is_idle() && logs_.is_idle() &&
+         conmon_pool_.is_idle();
 }
 
 }  // namespace panal
