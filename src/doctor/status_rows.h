@@ -17,7 +17,7 @@ namespace panal {
 
 // Adds the nodes that are not ready first, and then the managers. `leader_raft_id` is 0 without a leader.
 void add_node_rows(const Store& store, uint64_t leader_raft_id, StatusReport& status);
-// Only a leader marks nodes down. So without one, a ready node is unknown unless it has responded itself.
+// Only a leader marks nodes down, and only after a delay. So a node is unknown unless it has responded.
 void doubt_silent_nodes(const std::set<std::string>& responding_node_ids, StatusReport& status);
 
 // Adds the routes of other nodes' containers whose port is closed. They are not in the ingress's report,

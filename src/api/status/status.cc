@@ -69,7 +69,7 @@ Task<void> collect_status_nodes(ApiDeps& deps, HostMonitor& hosts, StatusReport&
     status.is_this_node_only = deps.swarm.is_member();
   }
   const std::set<std::string> responding = co_await hosts.add_usage(status.nodes);
-  if (deps.swarm.manager() && known_leader_raft_id(deps.swarm) == 0) doubt_silent_nodes(responding, status);
+  if (deps.swarm.manager()) doubt_silent_nodes(responding, status);
 }
 
 Task<void> collect_status_alerts(ApiDeps& deps, ProtectionStatus& row) {

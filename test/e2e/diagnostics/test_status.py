@@ -40,6 +40,17 @@ class StatusTest(SwarmCase):
         self.assertRegex(result.out, r"(?m)^looping +on node1 +failing\s+it keeps restarting; its last run exited with code 1$")
         self.assertRegex(self.panal(2, "top").check().out, r"(?m)^looping +- +- +node1 +alpine\S* +failing")
 
+    def test_a_node_that_has_just_stopped_is_not_ready(self):
+        def state():
+            return next(node["State"] for node in self.status(2)["Nodes"] if node["Name"] == "node5")
+        self.cluster.power_off(5)
+        try:
+            until(lambda: all("Usage" not in node for node in self.status(2)["Nodes"] if node["Name"] == "node5"), "the cached usage has expired")
+            self.assertIn(state(), ("unknown", "down"))
+        finally:
+            self.cluster.power_on(5)
+        until(lambda: state() == "ready", "node5 is back")
+
     def test_a_daemon_that_does_not_run_is_a_problem(self):
         host = self.cluster.host(1)
         result = host.run_in("env", "DOCKER_CONFIG=" + host.scratch, PANAL, "-H", f"unix://{host.scratch}/absent.sock", "status", "--format", "json")
