@@ -133,12 +133,13 @@ std::vector<std::string> ContainerRules::namespaces() const {
   return out;
 }
 
-// `known` is the table's identity at the last look, and is updated for the next one.
+static std::string identity_of(const char* table) { return nft::table_identity({Family::kIp, table}); }
+
+// `known` is the table's identity when it was last seen intact or repaired. The first look sets it.
 static bool is_intact(const char* table, std::string& known) {
-  const std::string found = nft::table_identity({Family::kIp, table});
-  const bool is_same = !found.empty() && (known.empty() || found == known);
-  known = is_same ? found : "";
-  return is_same;
+  const std::string found = identity_of(table);
+  if (known.empty()) known = found;
+  return !found.empty() && found == known;
 }
 
 // Returns whether it had to restore anything. This function blocks.
@@ -148,10 +149,14 @@ Result<bool> ContainerRules::inspect(NamespaceRules& rules, const std::optional<
   if (std::exchange(rules.inspected_generation, generation) == generation) return false;
   const bool lacks_dns = rules.dns.udp_port != 0 && !is_intact(nft::kDnsTable, rules.dns_table);
   const bool lacks_vips = vips && !is_intact(nft::kVipTable, rules.vip_table);
-  if (lacks_dns) TRYV(nft::redirect_dns(rules.dns.udp_port, rules.dns.tcp_port));
+  if (lacks_dns) {
+    TRYV(nft::redirect_dns(rules.dns.udp_port, rules.dns.tcp_port));
+    rules.dns_table = identity_of(nft::kDnsTable);
+  }
   if (lacks_vips) {
     nft::remove_vip_table();
     TRYV(recreate_vips(*vips));
+    rules.vip_table = identity_of(nft::kVipTable);
   }
   return lacks_dns || lacks_vips;
 }

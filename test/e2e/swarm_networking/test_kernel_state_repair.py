@@ -52,6 +52,7 @@ class RepairTest(SwarmCase):
         self.cluster.wait_tasks("vpn", 1)
         namespace = self.cluster.containers("vpn")[0][1][:24]
         flush_twice = "nft flush ruleset; until nft list table ip panal-dns; do :; done 2> /dev/null; nft flush ruleset"
-        for script in (flush_twice, "nft flush table ip panal-dns; nft flush table ip lb"):
+        flush_chain = "nft flush chain ip lb output"
+        for script in (flush_twice, "nft flush table ip panal-dns; nft flush table ip lb", flush_chain, flush_chain):
             self.inside(4, namespace, "sh", "-c", script).check()
             until(lambda: "Saludos" in self.cluster.exec("vpn", "timeout", "1", "wget", "-qO-", "http://target:3000/").out, "the service responds")
