@@ -518,6 +518,11 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await assertFits();
       await confirm(phone);
       assert.notEqual(await startedAt('blog-hog-1'), before);
+      await goTo(phone, '#/projects/blog/backups');
+      await phone.waitForFunction(() => {
+        const tab = document.querySelector('.page-tabs [aria-current][href$=backups]');
+        return tab && tab.getBoundingClientRect().right <= 391;
+      });
     });
   });
 

@@ -1,6 +1,6 @@
 // The frame of a page: its heading, its tabs, and the small parts that all pages share.
 import type { ComponentChildren } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { hrefOf } from '../state/addresses';
 import type { NodeResource, Resource } from '../state/use_resource';
 import { useViewState } from '../state/view_state';
@@ -65,10 +65,14 @@ export function Page({ title, parent, badge, summary, actions, children }: PageP
 /** `base` is the address of the page, which shows the first tab. */
 export function Tabs({ base, tabs, current }: { base: readonly string[]; tabs: readonly Tab[]; current: string }) {
   const shown = current ? tabs.find(({ key }) => key === current) : tabs[0];
+  const bar = useRef<HTMLElement>(null);
+  useEffect(() => {
+    bar.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  }, [shown?.key, tabs.length]);
   return (
     <>
       {tabs.length > 1 && (
-        <nav class="page-tabs">
+        <nav class="page-tabs" ref={bar}>
           {tabs.map((tab) => <a key={tab.key} href={hrefOf(...base, tab.key)} aria-current={tab === shown ? 'page' : undefined}>{tab.label}</a>)}
         </nav>
       )}
