@@ -431,7 +431,8 @@ void check_membership(const HostFacts& facts, Problems& out) {
         {ProblemKind::kConnection,
          fmt::format("This node has no connection to the leader and receives no tasks{}.",
                      swarm.connection_error.empty() ? "" : ": " + swarm.connection_error),
-         "Start the managers if they are down, and fix the other problems. If they are up, run this on one.",
+         "Start the managers if they are down, and fix the other problems. If this node was removed, run "
+         "`panal swarm leave --force`, and join again. Otherwise, run this on a manager.",
          {"panal doctor"}});
   if (swarm.needs_address && !swarm.has_address) out.push_back(changed_address(swarm));
   if (!swarm.own_interface.empty()) out.push_back(address_on_own_interface(facts));

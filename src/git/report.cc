@@ -143,8 +143,8 @@ static Problem undeployed_problem(const Project& project, const std::string& tar
       .since = attempt.ended};
   if (attempt.outcome == GitOutcome::kWaiting)
     problem.fix =
-        "Provide what is missing, or push a commit that fixes it. The swarm keeps trying. A private image "
-        "needs `panal deploy --follow --with-registry-auth`.";
+        "Provide what is missing, or push a commit that fixes it. The swarm keeps trying. If a private "
+        "image is missing, run `panal deploy --follow --with-registry-auth`.";
   if (attempt.outcome == GitOutcome::kQuestion) {
     problem.message =
         fmt::format("Commit {} needs your consent for the project {}. {}", short_commit(attempt.commit),

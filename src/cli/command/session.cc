@@ -13,11 +13,11 @@ namespace panal::cli {
 void print_escaped_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
 
 void print_error(const std::string& message) {
+  std::fflush(stdout);
   std::fprintf(stderr, "%s\n", escape_control_characters(message).c_str());
 }
 
 int print_errors(const std::vector<std::string>& errors) {
-  std::fflush(stdout);
   for (const auto& error : errors) print_error(error);
   return errors.empty() ? 0 : 1;
 }
