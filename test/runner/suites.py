@@ -16,7 +16,7 @@ CI = [*COMMON, *SANITIZED, "long", "debian-13", "traefik", "demo"]
 LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
 ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
-TIDY_BASE = "11ffa85b"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
+TIDY_BASE = "950b9f5a"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
 QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
 
 
