@@ -58,6 +58,18 @@ static Task<Result<std::optional<NodeVolume>>> describe_volume_on(ApiDeps& deps,
   co_return volumes.empty() ? std::nullopt : std::optional(std::move(volumes.front()));
 }
 
+// The leader records the end of an operation before the primary's engine lists the volume.
+static Task<void> wait_until_primary_can_mount(ApiDeps& deps, ManagerPtr manager, std::string name) {
+  for (const MonoTime deadline = deps.loop.now() + kAgentTimeout; deps.loop.now() < deadline;) {
+    const ClusterVolume* volume = manager->store().volume_by_name(name);
+    if (!volume || volume->primary == deps.swarm.node_id()) break;
+    const auto listed = co_await describe_volume_on(deps, manager->store(), volume->primary, name);
+    if (!listed || (*listed && (*listed)->driver == kClusterVolumeDriver)) break;
+    co_await deps.loop.sleep(kAgentPollInterval);
+  }
+  co_await wait_until_mountable(deps, std::move(name));
+}
+
 // ---- Creating and removing
 
 static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::string name,
@@ -148,7 +160,7 @@ static Task<Result<>> run_operation(ApiDeps& deps, Call& call, ManagerPtr manage
         co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
     if (!result && result.error().code == Code::kTimeout) continue;
     CO_TRYV(result);
-    co_await wait_until_mountable(deps, call.arg());
+    co_await wait_until_primary_can_mount(deps, manager, call.arg());
     co_return co_await reply_with_cluster_volume(deps, call);
   }
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the operation continues");
