@@ -29,20 +29,6 @@ static Task<void> wait_for_agent(Loop& loop, std::function<bool()> is_done) {
   (void)co_await poll_until(loop, kAgentPollInterval, std::move(is_done), kAgentTimeout);
 }
 
-Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
-  const auto is_done = [&] {
-    const ClusterVolume* volume = find_cluster_volume(deps, name);
-    if (!volume || volume->primary != deps.swarm.node_id()) return true;
-    // The agent must have the data for the current epoch, which increases with each new primary, and the
-    // engine must list the volume.
-    const auto status = deps.volume_operations.local_status(name);
-    const auto record = deps.volumes.find(name);
-    return status && status->volume.has_data && status->volume.epoch >= volume->epoch && record &&
-           (*record)->driver == kClusterVolumeDriver;
-  };
-  co_await wait_for_agent(deps.loop, is_done);
-}
-
 // Asks a node about its volume of this name. Returns nullopt if it has none.
 static Task<Result<std::optional<NodeVolume>>> describe_volume_on(ApiDeps& deps, const Store& store,
                                                                   std::string node_id, std::string name) {
@@ -58,16 +44,27 @@ static Task<Result<std::optional<NodeVolume>>> describe_volume_on(ApiDeps& deps,
   co_return volumes.empty() ? std::nullopt : std::optional(std::move(volumes.front()));
 }
 
-// The leader records the end of an operation before the primary's engine lists the volume.
-static Task<void> wait_until_primary_can_mount(ApiDeps& deps, ManagerPtr manager, std::string name) {
-  for (const MonoTime deadline = deps.loop.now() + kAgentTimeout; deps.loop.now() < deadline;) {
-    const ClusterVolume* volume = manager->store().volume_by_name(name);
-    if (!volume || volume->primary == deps.swarm.node_id()) break;
+// Returns whether the primary has yet to list the volume in its engine. One that is down does not count.
+static Task<bool> is_primary_preparing(ApiDeps& deps, std::string name) {
+  const ManagerPtr manager = deps.swarm.manager();
+  const ClusterVolume* volume = manager ? manager->store().volume_by_name(name) : nullptr;
+  if (!volume) co_return false;
+  if (volume->primary != deps.swarm.node_id()) {
+    if (!volume->has_data) co_return false;
     const auto listed = co_await describe_volume_on(deps, manager->store(), volume->primary, name);
-    if (!listed || (*listed && (*listed)->driver == kClusterVolumeDriver)) break;
-    co_await deps.loop.sleep(kAgentPollInterval);
+    co_return listed && (!*listed || (*listed)->driver != kClusterVolumeDriver);
   }
-  co_await wait_until_mountable(deps, std::move(name));
+  // The agent must have the data for the current epoch, which increases with each new primary.
+  const auto status = deps.volume_operations.local_status(name);
+  const auto record = deps.volumes.find(name);
+  co_return !status || !status->volume.has_data || status->volume.epoch < volume->epoch || !record ||
+      (*record)->driver != kClusterVolumeDriver;
+}
+
+Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
+  const MonoTime deadline = deps.loop.now() + kAgentTimeout;
+  while (deps.loop.now() < deadline && co_await is_primary_preparing(deps, name))
+    co_await deps.loop.sleep(kAgentPollInterval);
 }
 
 // ---- Creating and removing
@@ -160,7 +157,7 @@ static Task<Result<>> run_operation(ApiDeps& deps, Call& call, ManagerPtr manage
         co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
     if (!result && result.error().code == Code::kTimeout) continue;
     CO_TRYV(result);
-    co_await wait_until_primary_can_mount(deps, manager, call.arg());
+    co_await wait_until_mountable(deps, call.arg());
     co_return co_await reply_with_cluster_volume(deps, call);
   }
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the operation continues");

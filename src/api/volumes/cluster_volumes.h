@@ -15,7 +15,7 @@ enum class UnreachablePrimary { kRefuse, kIgnore };
 // Fails while a service or a container uses the volume.
 Task<Result<>> remove_cluster_volume(ApiDeps& deps, Call& call, std::string name,
                                      UnreachablePrimary unreachable, control::Deletion deletion);
-// If this node has just become the volume's primary, this waits until a container can mount the volume.
+// Gives the primary time to act on a committed change, so that a container there can mount the volume.
 Task<void> wait_until_mountable(ApiDeps& deps, std::string name);
 // Responds with the cluster volume that the path names, including its Status.
 Task<Result<>> reply_with_cluster_volume(ApiDeps& deps, Call& call);
