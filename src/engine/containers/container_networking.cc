@@ -329,19 +329,20 @@ Task<void> ContainerNetworking::reserve_recorded() {
 }
 
 // Recreates the missing interfaces and the port rules of a running container. It goes on after an error, and
-// returns the last one.
-Task<Result<>> ContainerNetworking::restore(LivePtr live, bool is_retry) {
+// returns the last one. `needs_update` stays set while the rest of the configuration lags behind an
+// interface.
+Task<Result<>> ContainerNetworking::restore(LivePtr live, bool& needs_update) {
   Container draft = live->record;
   Result<> outcome;
-  bool needs_update = is_retry;  // An earlier attempt may have recreated an interface.
   for (auto& [name, endpoint] : draft.networks) {
     const auto recreated = co_await deps_.networks.endpoints().restore(draft, name, endpoint);
     if (!recreated) outcome = fail(wrap("reconnect to network " + name, recreated.error()));
     needs_update |= recreated.value_or(false);
   }
   if (needs_update) {
-    if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
-      outcome = fail(wrap("update the network configuration", reconciled.error()));
+    const auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate);
+    if (!reconciled) outcome = fail(wrap("update the network configuration", reconciled.error()));
+    needs_update = !reconciled;
     store_best_effort(live, draft);
   }
   if (!live->record.ports.empty())  // the rules may have been flushed
@@ -350,7 +351,7 @@ Task<Result<>> ContainerNetworking::restore(LivePtr live, bool is_retry) {
   co_return outcome;
 }
 
-Task<void> ContainerNetworking::retry_restore(LivePtr live) {
+Task<void> ContainerNetworking::retry_restore(LivePtr live, bool needs_update) {
   const Container& c = live->record;
   const auto pid = c.state.pid;
   for (Backoff backoff(1s, 60s);;) {
@@ -358,7 +359,7 @@ Task<void> ContainerNetworking::retry_restore(LivePtr live) {
     if (stop_.is_cancelled()) co_return;
     const auto lock = co_await live->mutex.lock(host_.loop);
     if (live->removed || !is_up(c.state.phase) || c.state.pid != pid) co_return;
-    if (!co_await restore(live, /*is_retry=*/true)) continue;
+    if (!co_await restore(live, needs_update)) continue;
     log::info("restored the container's networks", {{"container", c.id}});
     co_return;
   }
@@ -368,10 +369,11 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
   Networks& networks = deps_.networks;
   const Container& c = live->record;
   co_await networks.endpoints().remove_stale_subinterfaces(c);
-  if (const auto restored = co_await restore(live, /*is_retry=*/false); !restored) {
+  bool needs_update = false;
+  if (const auto restored = co_await restore(live, needs_update); !restored) {
     log::warn("failed to restore the container's networks; retrying",
               {{"container", c.id}, {"error", restored.error().message}});
-    retries_.spawn(retry_restore(live));
+    retries_.spawn(retry_restore(live, needs_update));
   }
   // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
   // This fails harmlessly for a container that has no network namespace of its own.

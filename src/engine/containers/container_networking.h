@@ -58,8 +58,8 @@ class ContainerNetworking final : public StaticAllocations {
   Task<void> disconnect_running(LivePtr live, std::string name);
   void store_best_effort(const LivePtr& live, const Container& draft);
   Task<Result<>> finish_change(LivePtr live);
-  Task<Result<>> restore(LivePtr live, bool is_retry);
-  Task<void> retry_restore(LivePtr live);
+  Task<Result<>> restore(LivePtr live, bool& needs_update);
+  Task<void> retry_restore(LivePtr live, bool needs_update);
 
   const ContainerHost& host_;
   Deps deps_;
