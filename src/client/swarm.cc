@@ -123,8 +123,17 @@ Result<Json> NodeApi::inspect_raw(const std::string& name) const {
 }
 
 Result<> NodeApi::update(const SwarmObject& node, const JsonObject& spec) const {
-  TRYV(client_.post(update_query("nodes", node).target(), spec));
-  return {};
+  constexpr int kMaxAttempts = 3;
+  SwarmObject base = node;
+  for (int attempt = 1;; ++attempt) {
+    const auto posted = client_.post(update_query("nodes", base).target(), spec);
+    if (posted) return {};
+    const auto current = inspect(node.id);
+    const bool has_only_status_changed =
+        current && current->version != base.version && current->spec == base.spec;
+    if (!has_only_status_changed || attempt == kMaxAttempts) return fail(posted.error());
+    base.version = current->version;
+  }
 }
 
 Result<> NodeApi::remove(const std::string& name, bool force) const {

@@ -61,6 +61,7 @@ class NodeApi {
   Result<std::vector<NodeInfo>> list(const Filters& filters = {}) const;
   Result<NodeInfo> inspect(const std::string& name) const;
   Result<Json> inspect_raw(const std::string& name) const;
+  // A node's own reports also change its version, so this retries unless someone has changed the spec.
   Result<> update(const SwarmObject& node, const JsonObject& spec) const;
   Result<> remove(const std::string& name, bool force = false) const;
 
