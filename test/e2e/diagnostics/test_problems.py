@@ -112,7 +112,7 @@ class WireGuardProblemTest(ProblemCase):
         self.cluster.wait_nodes(2)
         with self.subTest("the manager advertises its private address"):
             self.assertHealthy(laptop)
-            self.assertHealthy(manager)
+            until(lambda: not self.problems(manager), "the manager has the laptop's report of the new path")
 
         with self.subTest("the laptop is on a network without UDP"):
             self.cluster.move(2, "office")
