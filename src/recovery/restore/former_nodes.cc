@@ -30,9 +30,11 @@ bool FormerNodes::is_usable(const Node& node) const {
 }
 
 std::string FormerNodes::explain_wait(const std::string& id) const {
-  if (const Node* node = successor(id))
-    return is_usable(*node) && nodes_.at(id)->has_labels ? ""
-                                                         : "node " + display_name(*node) + " is not ready";
+  if (const Node* node = successor(id)) {
+    if (node->state != NodeState::kReady) return "node " + display_name(*node) + " is not ready";
+    if (is_usable(*node) && nodes_.at(id)->has_labels) return {};
+    return fmt::format("{} is still taking the place of {}", display_name(*node), nodes_.at(id)->node.name);
+  }
   if (!nodes_.contains(id) || !nodes_.at(id)->is_awaited) return {};
   return fmt::format(
       "{0} has not joined again yet; if it is lost, run \"panal backup restore --node {0} --to-node NODE\"",

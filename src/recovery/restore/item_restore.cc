@@ -79,9 +79,9 @@ Task<Result<>> ItemRestore::download(std::vector<BackupItem> items, std::string 
     // A node that has the image of a digest has exactly what the backup has.
     if (reply->has_kept_original && item.kind == BackupKind::kImage && item.name.contains('@')) continue;
     if (reply->has_kept_original || item.is_definition)
-      result.notes.push_back(fmt::format(
-          "{} on {} {}", item.description(), node,
-          item.is_definition ? "has its options, but no data from the backup" : "keeps its newer data"));
+      result.notes.push_back(fmt::format("{} on {} {}", item.description(), node,
+                                         item.is_definition ? "has its options, but no data from the backup"
+                                                            : "is still there, so the backup was not used"));
     else
       result.items.push_back({item.name, node, item.copy.time, reply->saved_as, reply->warning});
     if (!reply->has_kept_original && !item.copy.flaw.empty())

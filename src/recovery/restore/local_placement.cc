@@ -109,7 +109,7 @@ class LocalPlacer {
       const std::string wait = former_.explain_wait(item.node_id);
       entry = {.item = item,
                .step = RestoreStep::kSkipped,
-               .message = wait.empty() ? "no service mounts it, so " + explain_successor(item) : wait,
+               .message = wait.empty() ? "no swarm service mounts it, so " + explain_successor(item) : wait,
                .needs_successor = true};
     }
   }
