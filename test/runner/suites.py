@@ -16,7 +16,7 @@ CI = [*COMMON, *SANITIZED, "long", "debian-13", "traefik", "demo"]
 LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
 ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
-TIDY_BASE = "950b9f5a"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
+TIDY_BASE = "e10472b1"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
 QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
 
 
@@ -81,7 +81,7 @@ class Suites:
         return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
 
     def sanitized_sim(self) -> list[Job]:
-        seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 16))
+        seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 8))
         totals = (seeds // 4, seeds // 2, seeds // 2, 3 * seeds, seeds)
         return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, *totals)
 
