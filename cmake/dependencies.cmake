@@ -66,8 +66,15 @@ execute_process(COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-libraries ${ARCHIVE
                         ${Boost_INCLUDE_DIRS}/boost/version.hpp
                 OUTPUT_VARIABLE static_libraries COMMAND_ERROR_IS_FATAL ANY)
 file(WRITE ${CMAKE_BINARY_DIR}/bin/STATIC_LIBRARIES "${static_libraries}")
-if(CMAKE_BUILD_TYPE STREQUAL Release)
-  # The files of an updated package can be older than the last build, so Ninja notices the update only by a changed command.
-  string(SHA1 static_libraries_digest "${static_libraries}")
-  add_compile_definitions(PANAL_STATIC_LIBRARIES=${static_libraries_digest})
+
+# The files of an updated package can be older than the last build, so Ninja notices the update only by a changed command. Without
+# that, the programs would keep an old static library, and clang would reject the precompiled headers.
+find_file(LIBC_HEADER features.h REQUIRED)
+find_file(KERNEL_HEADER linux/types.h REQUIRED)
+execute_process(COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-libraries ${LIBC_HEADER} ${KERNEL_HEADER} ${CMAKE_CXX_COMPILER}
+                OUTPUT_VARIABLE system_headers COMMAND_ERROR_IS_FATAL ANY)
+string(SHA1 packages_digest "${static_libraries}${system_headers}")
+add_compile_definitions(PANAL_PACKAGES=${packages_digest})
+if(EXISTS /var/lib/dpkg/status)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS /var/lib/dpkg/status)
 endif()
