@@ -55,9 +55,6 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
     path.is_up = true;
     path.rtt_us = std::chrono::duration_cast<std::chrono::microseconds>(status.rtt).count();
     path.mtu = rounds_.mtus().mtu(node_id);
-  } else if (rounds_.targets().policies.at(node_id).trust == NeighborMonitor::Trust::kAlways) {
-    // Trust::kAlways marks a node that may be unable to respond, so its path is neither up nor down.
-    path.detail = "before release 0.7.0, nodes respond to probes only in the ingress network";
   }
 
   if (const auto route = tunnel ? tunnel->path_to(node_id) : std::nullopt) {

@@ -43,10 +43,7 @@ void ProbeRounds::set_traffic(const std::set<std::string>& destinations, MonoTim
 // Starts an MTU search for the node if one is due, unless no response can be expected.
 void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
   using Traffic = PathMtuMonitor::Traffic;
-  // A search needs responses, and Trust::kAlways marks a node that may not support probes.
-  const bool may_never_respond = targets_.policies.at(node_id).trust == NeighborMonitor::Trust::kAlways &&
-                                 !neighbors_.status(node_id).has_responded;
-  if (!neighbors_.silent().contains(node_id) && !may_never_respond)
+  if (!neighbors_.silent().contains(node_id))
     mtus_.refresh(node_id, traffic_.contains(node_id) ? Traffic::kActive : Traffic::kIdle, now);
 }
 

@@ -1,6 +1,5 @@
 #include "agent/probe_targets.h"
 
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -24,12 +23,6 @@ static std::optional<Ip4> mesh_address(const Node& node, const std::optional<Cid
   return address && subnet && subnet->contains(*address) ? address : std::nullopt;
 }
 
-// Since release 0.7.0, nodes have a spare VXLAN device that responds to probes outside the routing mesh. The
-// tables do not list the release of every node.
-static bool has_spare_device(const Node& node) {
-  return !node.description.engine_version.empty() && !is_older(node, kRelease7);
-}
-
 // In a small swarm, all nodes are idle targets. In a larger one, the nodes with serving tasks are, or none if
 // those also exceed kMaxIdleTargets. This also updates their policies.
 static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
@@ -43,8 +36,7 @@ static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
     policy.idle_interval =
         is_small && targets.nodes[id].is_serving ? kServingProbeInterval : kIdleProbeInterval;
     policy.remembers_failure = true;
-    // kAlways marks a node that may not support probes, so missed probes must not count against it.
-    if (policy.trust != Trust::kAlways) policy.trust = idle_trust;
+    policy.trust = idle_trust;
   }
 }
 
@@ -78,11 +70,8 @@ ProbeTargets choose_probe_targets(const NodeTables& tables, Trust idle_trust) {
     const bool is_serving = serving.contains(id);
     // A node that is down matters only while the tables still send connections to it.
     if (node.state == NodeState::kDown && !is_serving) continue;
-    // A node that may be unable to respond is always trusted, so that it keeps getting connections.
-    const bool responds = packet.vni == kMeshVni || has_spare_device(node);
     targets.nodes[id] = {data_address(node), packet, is_serving};
-    targets.policies[id] = {.trust = responds ? Trust::kUntilMissed : Trust::kAlways,
-                            .remembers_failure = is_serving};
+    targets.policies[id] = {.trust = Trust::kUntilMissed, .remembers_failure = is_serving};
     targets.by_probe_address[packet.destination] = id;
     targets.by_data_address[data_address(node)] = id;
   }

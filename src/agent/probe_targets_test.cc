@@ -25,7 +25,6 @@ void fill_tables(NodeTables& tables, uint32_t count, uint32_t serving) {
     node.mesh_index = index;
     node.address = format_ip4(*parse_ip4("192.168.0.0") + index);
     node.mesh_address = format_ip4(*parse_ip4("10.0.0.0") + index);
-    node.description.engine_version = kVersion;
     if (index > count - serving)
       tables.assignments.mesh_rows.push_back({.node_id = node.meta.id, .serving = true});
   }
@@ -56,17 +55,15 @@ TEST_CASE("probe targets: 10,000 nodes are probed without traffic only if few of
   }
 }
 
-TEST_CASE("probe targets: without an ingress network, only nodes with the spare device must respond") {
+TEST_CASE("probe targets: without an ingress network, the probes use the spare device") {
   NodeTables tables;
   fill_tables(tables, 3, 0);
   tables.assignments.mesh_subnet.clear();
-  tables.assignments.mesh_nodes[2].description.engine_version = "0.6.2";
   const ProbeTargets targets = choose_probe_targets(tables, Trust::kAfterResponse);
   CHECK(!targets.plan.uses_mesh);
   CHECK(targets.plan.spare_address == format_ip4(spare_probe_address(1)));
   CHECK(targets.nodes.at(target_id(2)).packet.vni == kSpareProbeVni);
   CHECK(targets.policies.at(target_id(2)).trust == Trust::kAfterResponse);
-  CHECK(targets.policies.at(target_id(3)).trust == Trust::kAlways);
 }
 
 TEST_CASE("a path report is sent when it changes, but not for each round-trip time") {

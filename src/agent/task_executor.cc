@@ -300,7 +300,7 @@ static Executor::Exit exit_of(const Container& container) {
 }
 
 // Returns the exit of a container that was stopped because it was unhealthy. Docker's text comes last,
-// because older managers recognize it there.
+// because clients look for it there.
 static Executor::Exit unhealthy_exit(int code, const std::string& last_check) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
   return {code, last_check + "task: " + prefix + "dockerexec: unhealthy container", FailureCause::kUnhealthy};

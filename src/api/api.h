@@ -45,7 +45,7 @@ struct SystemInfo {
   int64_t memory_bytes = 0;
   int cpus = 1;
   bool cgroup_v2 = false, debug = false, live_restore = true, experimental = false;
-  bool allow_backup_get = true, recommends_buildkit = true;
+  bool recommends_buildkit = true;
   bool memory_limit = false, swap_limit = false, oom_kill_disable = false, cpu_shares = false,
        cpu_quota = false, cpu_set = false, pids_limit = false;
   std::string file_system, logging_driver, default_runtime;
@@ -177,10 +177,6 @@ class Api {
   // matches one or more. The first matching route wins, and a GET route also matches a HEAD request.
   void route(std::string method, std::string pattern, Permission permission, Handler handler,
              RouteScope scope = RouteScope::kLocal);
-  // Registers a route whose response has secrets or the data of a volume. A read-only socket proxy passes GET
-  // requests below Docker's prefixes, so this is "POST /panal" followed by `pattern`. "GET `pattern`" works
-  // only with the setting allow-backup-get.
-  void route_backup(const std::string& pattern, Permission permission, Handler handler);
   ApiDeps& deps() { return deps_; }
 
  private:

@@ -8,24 +8,12 @@
 #include "base/text.h"
 #include "node/swarm_node.h"
 #include "swarm/control/lookup.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
 
-namespace {
-
-// An RPC that carries one HTTP request. An older node lacks the method, and the error then names its purpose.
-struct ProxyMethod {
-  const char* name;
-  const char* purpose;
-};
-
-}  // namespace
-
-static constexpr ProxyMethod kTaskProxy{"/panal.Node/Http", "forwarded task requests"};
-static constexpr ProxyMethod kEngineProxy{
-    "/panal.Node/Engine", "requests for its own containers, images and volumes from a manager"};
+static constexpr const char* kTaskProxy = "/panal.Node/Http";
+static constexpr const char* kEngineProxy = "/panal.Node/Engine";
 static constexpr size_t kShortIdLength = 12;  // of a container, as clients show it
 
 std::string qualified_exec_id(const Call& call, const std::string& id) {
@@ -41,10 +29,8 @@ namespace {
 // The location of a task's container, or of an exec in one.
 struct TaskLocation {
   std::string name, id;  // as the client wrote it, and as the node knows it; no name for the node itself
-  std::string node_id, hostname, address, release;
+  std::string node_id, hostname, address;
   bool is_up = false;
-  bool serves_newest_api = true;  // false for a node of release 0.6 or earlier
-  bool knows_users = true;
 };
 
 Result<TaskLocation> location_on(const Store& store, const std::string& node_id, std::string name,
@@ -56,10 +42,7 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
                       node->meta.id,
                       node->description.hostname,
                       rpc_host(store.cluster.transport, *node),
-                      node->description.engine_version,
-                      node->state == NodeState::kReady,
-                      !is_older(*node, kRelease7),
-                      !is_older(*node, kRelease11)};
+                      node->state == NodeState::kReady};
 }
 
 }  // namespace
@@ -130,16 +113,6 @@ static bool is_local(ApiDeps& deps, const Call& call, const std::vector<std::str
 
 // ---- Forwarding
 
-static constexpr int kLastMinorVersionOfRelease6 = 51;
-
-// The client has negotiated its version with this node. An older node gets the request without one, and
-// serves its own newest version.
-static std::string forwarded_version(const HttpRequest& request, const TaskLocation& location) {
-  const bool is_too_new =
-      !location.serves_newest_api && api_minor_version(request) > kLastMinorVersionOfRelease6;
-  return is_too_new ? "" : request.api_version;
-}
-
 // Returns the route's path with `id` in place of its placeholder.
 static std::string expand_path(const std::vector<std::string>& pattern, const std::string& id) {
   std::string path;
@@ -155,30 +128,20 @@ static Error unavailable_node(const TaskLocation& location, const std::string& s
 }
 
 // Turns a failure to reach the task's node into the error for the client.
-static Error node_error(const TaskLocation& location, ProxyMethod method, const Error& cause) {
-  if (cause.code == Code::kUnsupported)
-    return {cause.code, "node " + location.hostname + " runs Panal " + location.release +
-                            ", which does not accept " + method.purpose +
-                            ": upgrade it, or run the command on that node"};
+static Error node_error(const TaskLocation& location, const Error& cause) {
   return unavailable_node(location, "not responding: " + cause.message);
 }
 
 // Opens an RPC stream to the task's node, takes over the client's connection, and relays bytes between the
 // two.
-static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location, ProxyMethod method,
+static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation location, const char* method,
                                       std::string path) {
   if (!location.is_up) co_return fail(unavailable_node(location, "down"));
   const ApiUser* user = call.user && call.user->role != UserRole::kAdmin ? call.user : nullptr;
-  // An older node would serve the request with full access.
-  if (user && !location.knows_users)
-    co_return fail(Code::kUnsupported, "node " + location.hostname + " runs Panal " + location.release +
-                                           ", which does not support users: upgrade it first");
-  std::string head =
-      relayed_request_head(call.request(), forwarded_version(call.request(), location), path, user);
-  auto opened =
-      co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), method.name);
-  if (!opened) co_return fail(node_error(location, method, opened.error()));
-  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location, method));
+  std::string head = relayed_request_head(call.request(), call.request().api_version, path, user);
+  auto opened = co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), method);
+  if (!opened) co_return fail(node_error(location, opened.error()));
+  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location));
   co_return Result<>{};
 }
 

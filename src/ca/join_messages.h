@@ -54,7 +54,7 @@ void fields(A& a, JoinRequest& j) {
 
 struct JoinResponse {
   std::string node_id, cluster_id, certificate, ca;
-  std::string address;  // The node's address as the manager sees it. Older managers omit it.
+  std::string address;  // The node's address as the manager sees it.
   uint16_t data_port = kDataPort;
   NodeRole role = NodeRole::kWorker;
   std::vector<std::pair<std::string, std::string>> managers;

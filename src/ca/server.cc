@@ -1,7 +1,6 @@
 #include "ca/server.h"
 
 #include "ca/join_token.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -61,26 +60,7 @@ Task<Result<CaConfig>> CaServer::validate_config(CaConfig requested, ClusterSett
   co_return config;
 }
 
-// Fails if a node does not report its trusted CAs, because a root rotation waits for that from every node.
-// This also rejects an upgraded node while the leader runs an older release, because that leader does not
-// store the reported trust bundle.
-static Result<> check_nodes_report_trust(const Store& store) {
-  for (const auto& [id, node] : store.nodes) {
-    const NodeDescription& description = node.description;
-    // A node without an engine version has not sent its description yet, so its release is unknown.
-    if (description.trusted_fingerprints.empty() && !description.engine_version.empty())
-      return fail(Code::kUnsupported,
-                  "node " + description.hostname +
-                      " has not reported support for CA rotation: upgrade all nodes first");
-  }
-  return {};
-}
-
 Result<> CaServer::apply_config(const Store& store, const CaConfig& config, ClusterSettings& settings) const {
-  const bool has_custom_root = !config.root.certificate.empty();
-  if (!config.external.empty()) TRYV(check_managers_support(store, "external CAs", kRelease5));
-  if (has_custom_root) TRYV(check_nodes_support(store, "custom root CAs", kRelease5));
-  if (has_custom_root || config.generate_root) TRYV(check_nodes_report_trust(store));
   TRYV(update_ca_settings(crypto_, config, entropy_.swarm_id(), settings));
   if (!settings.next_ca_certificate.empty() &&
       settings.next_ca_certificate != store.cluster.next_ca_certificate)

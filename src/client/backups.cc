@@ -82,26 +82,16 @@ static std::string project_restore_path(const std::string& project, const std::s
   return "/panal/backups/projects/" + url_encode(project) + action;
 }
 
-// The route answers for every name, so only an older daemon does not find it.
 Result<project_restore::Status> BackupApi::project_status(const std::string& project) const {
-  const auto response = client_.get(project_restore_path(project));
-  if (!response && response.error().code == Code::kNotFound)
-    return fail(Code::kUnsupported, "this command needs Panal 0.20.0 or later: upgrade the daemon");
-  return decode_record<project_restore::Status>(response);
-}
-
-Result<Json> BackupApi::post_if_supported(const std::string& path, const BackupSelection& selection) const {
-  auto response = client_.post(path, to_json(selection));
-  if (!response && response.error().code == Code::kNotFound) TRYV(project_status("any"));
-  return response;
+  return decode_record<project_restore::Status>(client_.get(project_restore_path(project)));
 }
 
 Result<BackedUpFiles> BackupApi::files(const BackupSelection& selection) const {
-  return decode_record<BackedUpFiles>(post_if_supported("/panal/backups/files", selection));
+  return decode_record<BackedUpFiles>(client_.post("/panal/backups/files", to_json(selection)));
 }
 
 Result<VolumeRestoreResult> BackupApi::restore_file(const BackupSelection& selection) const {
-  return decode_record<VolumeRestoreResult>(post_if_supported("/panal/backups/restore-file", selection));
+  return decode_record<VolumeRestoreResult>(client_.post("/panal/backups/restore-file", to_json(selection)));
 }
 
 Result<project_restore::Status> BackupApi::restore_project(const std::string& project,

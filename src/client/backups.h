@@ -1,5 +1,4 @@
-// The calls for off-site backups and alerts. They are a Panal extension, so Docker and releases before 0.10.0
-// fail them with kNotFound.
+// The calls for off-site backups and alerts. They are a Panal extension, so Docker fails them with kNotFound.
 #pragma once
 #include "client/client.h"
 #include "model/alerts.h"
@@ -37,19 +36,16 @@ class BackupApi {
   Result<ItemsRestoreResult> restore_items(const BackupSelection& selection) const;
   Result<> dump(const BackupSelection& selection, const BodySink& sink) const;
 
-  // A daemon before 0.20.0 fails these with kUnsupported.
   Result<BackedUpFiles> files(const BackupSelection& selection) const;
   Result<VolumeRestoreResult> restore_file(const BackupSelection& selection) const;
   Result<project_restore::Status> project_status(const std::string& project) const;
-  // These two return at once. Call project_status() first.
+  // These two return at once.
   Result<project_restore::Status> restore_project(const std::string& project,
                                                   const project_restore::Request& request,
                                                   DryRun dry_run) const;
   Result<project_restore::Status> undo_project(const std::string& project, DryRun dry_run) const;
 
  private:
-  Result<Json> post_if_supported(const std::string& path, const BackupSelection& selection) const;
-
   const Client& client_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <mutex>
 
+#include "client/daemon_release.h"
 #include "client/proxy.h"
 #include "io/request_head.h"
 #include "model/api_version.h"
@@ -165,6 +166,21 @@ static Error daemon_error(const HttpResult& response, const Address& address) {
   return make_daemon_error(response.status, extract_error_message(response.body), address.docker_wording);
 }
 
+// Fails only if the daemon reports a release that is too old. `daemon` must not forward to another node.
+static Result<> check_daemon_release(const Client& daemon) {
+  const Result<bool> is_panal = is_panal_daemon(daemon);
+  if (!is_panal && is_panal.error().code == Code::kUnsupported) return fail(is_panal.error());
+  return {};
+}
+
+// Says why one of Panal's own routes is missing, if the daemon's release shows that.
+static Error explain_unknown_route(const Client& daemon, Error error) {
+  const Result<bool> is_panal = is_panal_daemon(daemon);
+  if (!is_panal && is_panal.error().code == Code::kUnsupported) return is_panal.error();
+  if (is_panal == false) error.message = "the daemon is not Panal, and does not support this command";
+  return error;
+}
+
 // Asking for the version first would cost every command a request. Instead, the client assumes the default
 // version, and sends the request again if the daemon rejects it.
 Result<HttpResult> Client::send(const HttpCall& request) const {
@@ -176,6 +192,18 @@ Result<HttpResult> Client::send(const HttpCall& request) const {
       return HttpResult{.status = 200, .body = std::move(body)};
     }
   }
+  const bool is_extension = request.path.starts_with("/panal/") || !address_.node.empty();
+  const auto without_node = [this] {
+    Client copy = *this;
+    copy.address_.node.clear();
+    return copy;
+  };
+  // An old daemon would ignore the members of a change that it does not know.
+  if (is_extension && request.method != "GET" && request.method != "HEAD" && !*is_release_checked_) {
+    TRYV(check_daemon_release(without_node()));
+    *is_release_checked_ = true;
+  }
+
   for (;;) {
     // An upload has consumed its input, so it cannot be sent again.
     const bool can_retry = !version_->is_settled() && request.upload_fd < 0;
@@ -191,10 +219,8 @@ Result<HttpResult> Client::send(const HttpCall& request) const {
       continue;
     }
     const Error error = daemon_error(response, address_);
-    if (!address_.node.empty() && error.is(kUnknownRoute))
-      return fail(Code::kUnsupported,
-                  "the daemon does not support --node, which needs Panal 0.22.0 or later");
-    return fail(error);
+    return fail(is_extension && error.is(kUnknownRoute) ? explain_unknown_route(without_node(), error)
+                                                        : error);
   }
 }
 
@@ -233,11 +259,6 @@ Result<> Client::stream(const std::string& method, const std::string& path, cons
                         const std::string& body, const Headers& headers) const {
   TRYV(send({method, path, body, headers, sink}));
   return {};
-}
-
-Result<> stream_backup(const Client& client, const std::string& path, const BodySink& sink) {
-  const Result<> streamed = client.stream("POST", "/panal" + path, sink);
-  return !streamed && streamed.error().is(kUnknownRoute) ? client.stream("GET", path, sink) : streamed;
 }
 
 Result<> Client::upload(const std::string& method, const std::string& path, int input_fd,

@@ -1,10 +1,12 @@
 // The Engine API client of the CLI, Compose, the web UI server and the lab. It works with Panal and with
-// Docker, and falls back to the API version of an older daemon. Calls block, each request has its own
-// connection, and several threads may share one Client.
+// Docker, and falls back to the API version of an older daemon. It refuses a Panal daemon before 0.22.0 for
+// all but Docker's own features. Calls block, each request has its own connection, and several threads may
+// share one Client.
 //
 // Typed calls are grouped by resource, as in client.containers().list(options). Each group is declared in its
 // own header. The untyped calls below them serve endpoints that have no typed call.
 #pragma once
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -110,11 +112,9 @@ class Client {
   Address address_;
   Headers headers_;
   std::shared_ptr<ApiVersion> version_;
+  std::shared_ptr<std::atomic<bool>> is_release_checked_ = std::make_shared<std::atomic<bool>>(false);
   Interceptor interceptor_;
   std::optional<Duration> timeout_;
 };
-
-// Streams the response to "POST /panal" followed by `path`. A daemon before 0.9.0 gets "GET `path`" instead.
-Result<> stream_backup(const Client& client, const std::string& path, const BodySink& sink);
 
 }  // namespace panal::client

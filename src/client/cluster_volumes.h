@@ -1,5 +1,5 @@
-// The calls on volumes of the `panal` driver. They are a Panal extension, so Docker and releases before 0.8.0
-// fail them with kNotFound.
+// The calls on volumes of the `panal` driver. They are a Panal extension, so Docker fails them with
+// kNotFound.
 //
 // The primary is the node on which containers use a volume. Replicas are its copies on other nodes.
 #pragma once

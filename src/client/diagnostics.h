@@ -8,7 +8,6 @@
 namespace panal::client {
 
 // A path is the network route that carries data from one node to another, directly or through a relay.
-// Releases before 0.7.0 fail these calls with kNotFound.
 class PathApi {
  public:
   explicit PathApi(const Client& client) : client_(client) {}
@@ -24,12 +23,11 @@ class PathApi {
 
 // With kKeepCurrent, the daemon repeats its probes in the background, and a later call has their results.
 enum class Probing { kNone, kKeepCurrent };
-// Lists the problems without waiting for probes. Releases before 0.9.0 fail with kNotFound.
+// Lists the problems without waiting for probes.
 Result<DoctorReport> fetch_problems(const Client& client, Probing probing);
 
 // With kNew, the daemon first probes all nodes, as for `panal doctor`.
 enum class ProbeAge { kRecent, kNew };
-// Releases before 0.13.0 fail with kNotFound.
 Result<StatusReport> fetch_status(const Client& client, ProbeAge probes);
 
 }  // namespace panal::client

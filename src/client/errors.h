@@ -13,7 +13,7 @@ inline constexpr ErrorReason kImageNotFound{"image not found"};
 inline constexpr ErrorReason kNotSwarmManager{"not a swarm manager"};
 // The host has several addresses, and the message does not say how to select one.
 inline constexpr ErrorReason kAmbiguousAddress{"ambiguous advertise address"};
-// The daemon has no such route, for example because it runs an older release.
+// The daemon has no such route, for example because it is Docker's.
 inline constexpr ErrorReason kUnknownRoute{"unknown route"};
 inline constexpr ErrorReason kCommandNotFound{"command not found"};
 inline constexpr ErrorReason kCommandNotExecutable{"command not executable"};

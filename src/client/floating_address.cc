@@ -7,11 +7,8 @@ namespace panal::client {
 static constexpr const char* kFloatingAddressPath = "/panal/floating-address";
 
 Result<AddressReport> fetch_floating_address(const Client& client) {
-  const auto response = client.get(kFloatingAddressPath);
-  if (!response && response.error().code == Code::kNotFound)
-    return fail(Code::kNotFound, "a floating address needs a daemon with Panal 0.15.0 or later");
-  if (!response) return fail(response.error());
-  return from_json<AddressReport>(*response);
+  TRY(const Json response, client.get(kFloatingAddressPath));
+  return from_json<AddressReport>(response);
 }
 
 Result<> set_floating_address(const Client& client, const std::string& address) {

@@ -1,5 +1,5 @@
 // The calls on the routes, settings and certificates of the HTTP ingress. They are a Panal extension, so
-// Docker and releases before 0.8.0 fail them with kNotFound.
+// Docker fails them with kNotFound.
 #pragma once
 #include "client/client.h"
 #include "model/certificate_import.h"
@@ -31,7 +31,7 @@ class IngressSettingsApi {
   // continues after the call has returned.
   Result<std::string> renew(const std::string& host) const;
   // Returns the sorted DNS names that the usable certificates cover, with wildcards as "*.example.org". The
-  // daemon skips the other certificates. Releases before 0.9.0 fail with kNotFound.
+  // daemon skips the other certificates.
   Result<std::vector<std::string>> import_certificates(const std::vector<ImportedCertificate>& certificates,
                                                        ImportMode mode) const;
 

@@ -4,12 +4,6 @@
 
 namespace panal::client {
 
-static Result<Json> require_history(Result<Json> response) {
-  if (response || !response.error().is(kUnknownRoute)) return response;
-  return fail(Code::kUnsupported,
-              "the daemon keeps no history of stacks: that requires Panal 0.11.0 or later");
-}
-
 static DeploymentInfo decode_deployment(const Json& json) {
   DeploymentInfo out;
   out.id = string_at(json, {"ID"});
@@ -46,7 +40,7 @@ StackApi::StackApi(const Client& client, const std::string& stack)
     : client_(client), path_("/panal/stacks/" + url_encode(stack)) {}
 
 Result<StackHistoryInfo> StackApi::history() const {
-  TRY(const Json json, require_history(client_.get(path_ + "/revisions")));
+  TRY(const Json json, client_.get(path_ + "/revisions"));
   StackHistoryInfo out;
   out.previous = int_at(json, {"Previous"});
   for (const Json& revision : array_at(json, {"Revisions"}))
@@ -64,7 +58,7 @@ Result<StackHistoryInfo> StackApi::history() const {
 }
 
 Result<JsonArray> StackApi::specs(const std::string& revision) const {
-  TRY(const Json json, require_history(client_.get(path_ + "/revisions/" + url_encode(revision))));
+  TRY(const Json json, client_.get(path_ + "/revisions/" + url_encode(revision)));
   return array_at(json, {"Specs"});
 }
 
@@ -99,21 +93,23 @@ Result<StackApi::Rollback> StackApi::roll_back(const RollbackRequest& request, M
   if (!request.ticket.empty()) query += "&ticket=" + url_encode(request.ticket);
   if (request.is_awaited) query += "&wait=1";
   if (request.timeout.count() > 0) query += "&timeout=" + std::to_string(request.timeout.count());
-  TRY(const Json json, require_history(client_.post(path_ + "/rollback" + query)));
+  TRY(const Json json, client_.post(path_ + "/rollback" + query));
   return Rollback{.revision = static_cast<uint64_t>(int_at(json, {"Revision"})),
                   .services = array_at(json, {"Services"}),
                   .content = strings_at(json, {"Content"}),
                   .warnings = strings_at(json, {"Warnings"}),
                   .id = string_at(json, {"ID"}),
-                  .is_deployment = bool_at(json, {"IsDeployment"}),
                   .at_home = array_at(json, {"AtHome"})};
 }
 
 Result<std::optional<QueuePlace>> StackApi::join_queue() const {
   const auto json = client_.post(path_ + "/queue");
   if (json) return decode_queue_place(*json);
-  if (is_refusal(json.error())) return std::nullopt;
-  return fail(json.error());
+  if (!is_refusal(json.error())) return fail(json.error());
+  // A swarm that lists its deployments has a queue, and has refused this user or this name.
+  TRY(const auto list, deployments());
+  if (list) return fail(json.error());
+  return std::nullopt;
 }
 
 Result<QueuePlace> StackApi::find_place(const std::string& id) const {
@@ -149,35 +145,26 @@ Result<StackApi::Accepted> StackApi::deploy(const JsonObject& request, Mode mode
 }
 
 Result<std::string> StackApi::cancel(const std::string& id, bool force) const {
-  const auto json = client_.post(path_ + "/cancel?id=" + id + (force ? "&force=1" : ""));
-  if (json) return string_at(*json, {"ID"});
-  if (!json.error().is(kUnknownRoute)) return fail(json.error());
-  return fail(Code::kUnsupported,
-              "the daemon cannot cancel deployments: that requires Panal 0.14.0 or later");
+  TRY(const Json json, client_.post(path_ + "/cancel?id=" + id + (force ? "&force=1" : "")));
+  return string_at(json, {"ID"});
 }
 
 Result<> StackApi::acknowledge(const std::string& id, Acknowledgment acknowledgment) const {
   const bool is_received = acknowledgment == Acknowledgment::kReceived;
-  const auto json =
-      client_.post(path_ + "/dismiss?id=" + url_encode(id) + (is_received ? "&received=1" : ""));
-  if (json) return {};
-  if (!json.error().is(kUnknownRoute)) return fail(json.error());
-  return fail(Code::kUnsupported,
-              "the daemon keeps no results of deployments: that requires Panal 0.18.0 or later");
+  TRYV(client_.post(path_ + "/dismiss?id=" + url_encode(id) + (is_received ? "&received=1" : "")));
+  return {};
 }
 
-Result<bool> StackApi::begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const {
+Result<> StackApi::begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const {
   const JsonObject request{{"State", name_of(DeploymentState::kSending)}, {"Prune", to_json(pruned)}};
-  TRYV(require_history(client_.post(path_ + "/deployments/" + id, request)));
-  if (pruned.empty()) return true;
-  TRY(const StackHistoryInfo stored, history());
-  return stored.atomic && !stored.atomic->plan.pruned.empty();
+  TRYV(client_.post(path_ + "/deployments/" + id, request));
+  return {};
 }
 
 Result<> StackApi::set_atomic_state(const std::string& id, DeploymentState state,
                                     const std::string& message) const {
-  TRYV(require_history(client_.post(path_ + "/deployments/" + id,
-                                    JsonObject{{"State", name_of(state)}, {"Message", message}})));
+  TRYV(client_.post(path_ + "/deployments/" + id,
+                    JsonObject{{"State", name_of(state)}, {"Message", message}}));
   return {};
 }
 

@@ -44,9 +44,9 @@ class StackApi {
   Result<StackHistoryInfo> history() const;
   // Returns the specs of the revision's services, with the names of their networks.
   Result<JsonArray> specs(const std::string& revision) const;
-  // Returns what the revision's services depend on, by name. A daemon before 0.18.0 returns none.
+  // Returns what the revision's services depend on, by name.
   Result<std::map<std::string, std::vector<StepDependency>>> dependencies(const std::string& revision) const;
-  // Returns the names of the "Services" and of the "Content" that differ. An older daemon returns none.
+  // Returns the names of the "Services" and of the "Content" that differ.
   Result<Json> differences(const std::string& from, const std::string& to) const;
   // Returns a result for each step. Fails with kUnknownRoute if the daemon cannot try them.
   Result<JsonArray> preview(const JsonArray& steps) const;
@@ -56,9 +56,8 @@ class StackApi {
     uint64_t revision = 0;
     JsonArray services;
     std::vector<std::string> content, warnings;  // the secrets and configs that get an earlier version
-    std::string id;              // of the deployment that carries it out; empty if none has begun
-    bool is_deployment = false;  // Otherwise, it is the single change of a release before 0.18.0.
-    JsonArray at_home;           // the services whose containers change
+    std::string id;     // of the deployment that carries it out; empty if none has begun
+    JsonArray at_home;  // the services whose containers change
   };
   struct RollbackRequest {
     std::string revision = {};  // empty: the previous release
@@ -68,13 +67,13 @@ class StackApi {
   };
   Result<Rollback> roll_back(const RollbackRequest& request, Mode mode) const;
 
-  // Returns nullopt if the swarm has no queue.
+  // Returns nullopt if the swarm has no queue, as with Docker.
   Result<std::optional<QueuePlace>> join_queue() const;
   // Waits a moment unless the place has the turn. Fails with kNotFound once it is lost.
   Result<QueuePlace> find_place(const std::string& id) const;
   Result<> leave_queue(const std::string& id) const;
 
-  // Waits a moment while the deployment has the version `after`. A daemon before 0.18.0 lacks the route.
+  // Waits a moment while the deployment has the version `after`.
   Result<DeploymentInfo> deployment(const std::string& id, const std::string& after) const;
   // Returns the last deployments, oldest first, or nullopt if the swarm takes only single writes.
   Result<std::optional<std::vector<DeploymentInfo>>> deployments() const;
@@ -89,9 +88,9 @@ class StackApi {
   // An empty `id` selects the last deployment.
   Result<> acknowledge(const std::string& id, Acknowledgment acknowledgment) const;
 
-  // These two are for a swarm that takes only single writes.
-  // Returns whether the swarm will remove the services with the IDs `pruned` if the deployment succeeds.
-  Result<bool> begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const;
+  // These two are for a stack that is sent in parts.
+  // The swarm removes the services with the IDs `pruned` if the deployment succeeds.
+  Result<> begin_atomic(const std::string& id, const std::vector<std::string>& pruned) const;
   Result<> set_atomic_state(const std::string& id, DeploymentState state,
                             const std::string& message = "") const;
 

@@ -1,6 +1,6 @@
 #include "client/swarm.h"
 
-#include "client/system.h"
+#include "client/daemon_release.h"
 #include "model/loopback_ports.h"
 #include "model/service_request.h"
 #include "model/task_devices_json.h"
@@ -19,17 +19,7 @@ static Query update_query(std::string_view collection, const SwarmObject& object
 }
 
 Result<> check_loopback_ports_supported(const Client& client) {
-  constexpr int64_t kFirstMinorRelease = 12;
-  TRY(const Json version, client.system().version());
-  for (const Json& component : array_at(version, {"Components"})) {
-    const std::vector<std::string> release = split(string_at(component, {"Version"}), '.');
-    if (string_at(component, {"Name"}) == "Panal" && release.size() > 1 &&
-        (parse_int(release[0]) > 0 || parse_int(release[1]) >= kFirstMinorRelease))
-      return {};
-  }
-  return fail(Code::kUnsupported,
-              "service ports on 127.0.0.1 or ::1 require a manager that runs Panal 0.12.0 or later: this one "
-              "would publish them on all addresses");
+  return require_panal(client, "service ports on 127.0.0.1 or ::1");
 }
 
 static Result<> check_spec_supported(const Client& client, Json spec) {
@@ -253,7 +243,7 @@ Result<> SwarmApi::update_addresses(const NodeAddresses& addresses) const {
 }
 
 Result<> SwarmApi::back_up(const BodySink& sink) const {
-  return stream_backup(client_, "/swarm/backup", sink);
+  return client_.stream("POST", "/panal/swarm/backup", sink);
 }
 
 Result<> SwarmApi::restore(const std::string& backup, const NodeAddresses& addresses) const {
@@ -265,17 +255,8 @@ Result<> SwarmApi::restore(const std::string& backup, const NodeAddresses& addre
   return {};
 }
 
-// Panal 0.7.0 introduced both this API version and devices in services.
-static constexpr int64_t kFirstApiMinorVersion = 55;
-
 Result<> check_service_devices_supported(const Client& client) {
-  TRY(const Json version, client.system().version());
-  const std::string api_version = string_at(version, {"ApiVersion"});
-  if (string_at(version, {"Platform", "Name"}) == "Panal" &&
-      parse_int(api_version.substr(api_version.find('.') + 1)) >= kFirstApiMinorVersion)
-    return {};
-  return fail(Code::kUnsupported,
-              "devices and privileged mode in services require a manager that runs Panal 0.7.0 or later");
+  return require_panal(client, "devices and privileged mode in services");
 }
 
 Result<std::vector<DeviceOffer>> list_device_offers(const Client& client) {

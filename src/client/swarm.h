@@ -31,7 +31,7 @@ class ServiceApi {
   Result<> remove(const std::string& name) const;
   // Starts to spread the tasks evenly over the nodes, and returns the service's ID. A Panal extension.
   Result<std::string> rebalance(const std::string& name) const;
-  // Returns the verdict on the current spec. Docker and releases before 0.13.0 fail with kNotFound.
+  // Returns the verdict on the current spec. Docker fails with kNotFound.
   Result<WorkloadVerdict> verdict(const std::string& id) const;
   Result<> logs(const std::string& name, const LogOptions& options, const BodySink& sink) const;
 
@@ -65,7 +65,7 @@ class NodeApi {
   Result<> update(const SwarmObject& node, const JsonObject& spec) const;
   Result<> remove(const std::string& name, bool force = false) const;
 
-  // Returns {Drain, Remove}, the warnings about the data that would stay on the node. Since 0.13.0.
+  // Returns {Drain, Remove}, the warnings about the data that would stay on the node.
   Result<Json> volume_warnings(const std::string& name) const;
 
   // Upgrades are a Panal extension.
@@ -141,8 +141,7 @@ class SwarmApi {
   const Client& client_;
 };
 
-// Fails with kUnsupported if the daemon would store the device labels without applying them, as Docker and
-// older releases of Panal do.
+// Fails with kUnsupported if the daemon would store the device labels without applying them, as Docker does.
 Result<> check_service_devices_supported(const Client& client);
 // Likewise, if the daemon would publish a loopback port on all addresses.
 Result<> check_loopback_ports_supported(const Client& client);

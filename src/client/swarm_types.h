@@ -186,7 +186,7 @@ struct SwarmInfo : SwarmObject {
   std::string manager_token;
   std::string trust_root;  // PEM
   bool is_rotating_root = false;
-  std::vector<BlockingNode> rotation_blockers;  // Daemons before 0.9.0 report none.
+  std::vector<BlockingNode> rotation_blockers;
 
   static SwarmInfo decode(const Json& json);
 };

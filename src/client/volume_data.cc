@@ -73,13 +73,8 @@ Result<> VolumeDataApi::back_up(const SnapshotChoice& snapshot, const BodySink& 
 
   constexpr size_t kMaxErrorBytes = 64 << 10;
   FrameReader frames;
-  std::optional<bool> is_multiplexed;
   std::string error;
-  Result<> streamed = stream_backup(client_, request.target(), [&](std::string_view data) -> bool {
-    if (data.empty()) return true;
-    // A daemon before 0.12.0 sends the plain archive. No magic number of zstd starts with this byte.
-    if (!is_multiplexed.has_value()) is_multiplexed = static_cast<StreamId>(data[0]) == StreamId::kStdout;
-    if (!*is_multiplexed) return sink(data);
+  Result<> streamed = client_.stream("POST", "/panal" + request.target(), [&](std::string_view data) -> bool {
     while (const auto chunk = frames.next_chunk(data)) {
       if (chunk->stream == StreamId::kSystemError)
         error += chunk->payload;

@@ -55,7 +55,6 @@ static void detect_cgroup_support(SystemInfo& info) {
 }
 
 void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options) {
-  info.allow_backup_get = options.allow_backup_get;
   info.debug = options.debug;
   info.labels = options.labels;
   info.live_restore = options.live_restore;

@@ -9,6 +9,7 @@
 #include "doctor/project_checks.h"
 #include "model/cluster_state.h"
 #include "model/loopback_ports.h"
+#include "model/release.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/closed_ports.h"
 
@@ -101,6 +102,12 @@ static Problem down_node(const Store& store, const Node& node) {
   if (has_left_swarm(node)) return departed_node(store, node);
   if (node.down_cause == DownCause::kFormerManager) return former_manager(store, node);
   Problem problem = problem_of_down_node(node, ProblemKind::kNodeDown);
+  if (const auto release = check_peer_release("it", node.description.engine_version); !release) {
+    problem.message = fmt::format("The node {} is down, and {}.", problem.node, release.error().message);
+    problem.fix = "Install this release there. Its containers keep running.";
+    problem.remedy = Remedy::kManual;
+    return problem;
+  }
   // The leader's message names the cause. With WireGuard, it also has the remedy for managers behind NAT.
   const std::string_view cause =
       std::string_view(node.message).substr(0, node.message.find_last_not_of('.') + 1);
@@ -150,14 +157,6 @@ static Problem exposed_laptop(const Node& node) {
   return hint;
 }
 
-static Problem ignored_publish_label(const Node& node, const Error& error) {
-  Problem problem = problem_of_node(node, ProblemKind::kPortsNotClosed);
-  problem.message = fmt::format("The node {} offers the swarm's published ports despite its label: {}.",
-                                problem.node, error.message);
-  problem.fix = "Upgrade Panal on the node that the message names.";
-  return problem;
-}
-
 void check_nodes(const Store& store, DoctorReport& report) {
   std::unordered_map<std::string_view, const Node*> newest_by_name;
   for (const auto& [id, node] : store.nodes)
@@ -170,9 +169,6 @@ void check_nodes(const Store& store, DoctorReport& report) {
   for (const auto& [id, node] : store.nodes) {
     if (exposes_laptops && node.description.has_battery && !node.spec.labels.contains(kPublishLabel))
       report.hints.push_back(exposed_laptop(node));
-    if (wants_closed_ports(node))
-      if (const auto can_close = check_ports_can_close(store, node); !can_close)
-        report.problems.push_back(ignored_publish_label(node, can_close.error()));
     const Node& newest = *newest_by_name.at(display_name(node));
     if (uses_tunnel && !node.transport.error.empty() && &newest == &node)
       report.problems.push_back(node_without_tunnel(node));

@@ -26,7 +26,6 @@ Task<WorkloadFindings> ProblemEvaluator::fetch_findings(FindingQuery query) {
 }
 
 Task<void> ProblemEvaluator::fetch_manager_reports(LeaderReports& reports) {
-  // A leader before release 0.9.0 fails the request, and knows of no shortages.
   if (const ManagerPtr manager = swarm_.manager())
     if (auto shortages = co_await manager->image_shortages().list()) reports.images = std::move(*shortages);
   reports.findings = co_await fetch_findings({});

@@ -373,12 +373,10 @@ DoctorReport check_swarm(const Store& store, const SwarmFacts& facts) {
   DoctorReport report;
   check_nodes(store, report);
   const Duration reference = reference_offset(facts);
-  std::set<std::string> older;
   for (const auto& [id, node] : store.nodes) {
     Problems problems;
     if (const auto found = facts.nodes.find(id); found != facts.nodes.end()) {
       const NodeSurvey& survey = found->second;
-      if (survey.status == Status::kOlderRelease) older.insert(id);
       problems = check_surveyed_node(store, facts, node, survey, survey.clock_offset - reference);
       for (const Problem& hint : survey.hints)
         attribute_to_node(report.hints.emplace_back(hint), id, display_name(node));
@@ -402,9 +400,6 @@ DoctorReport check_swarm(const Store& store, const SwarmFacts& facts) {
   } else {
     report.problems.insert(report.problems.begin(), lost_quorum(store, facts));
   }
-  if (!older.empty())
-    report.notes.push_back("Only the TCP ports of nodes with an older release were checked: " +
-                           list_node_names(store, older) + ".");
   return report;
 }
 

@@ -10,7 +10,7 @@ namespace panal {
 // The result of the survey for one node. In the survey, the manager that runs `panal doctor` requests each
 // node's host checks and has the nodes probe each other's ports; see monitor/swarm_survey.h.
 struct NodeSurvey {
-  enum class Status { kChecked, kOlderRelease, kUnreachable };
+  enum class Status { kChecked, kUnreachable };
   Status status = Status::kUnreachable;
   NodeState node_state = NodeState::kUnknown;  // when the survey started
   std::string error;                           // why it is unreachable

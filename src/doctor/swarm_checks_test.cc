@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
+#include "doctor/node_checks.h"
 #include "doctor/problem_list.h"
 
 namespace panal {
@@ -57,6 +58,17 @@ TEST_CASE("doctor: an even number of managers is fixed by a promotion, or else b
   CHECK(swarm.last_command() == "panal node promote e");
 }
 
+TEST_CASE("doctor: a node that is down with a release before 0.22.0 needs an upgrade") {
+  Store store;
+  Node& node = store.nodes["b"];
+  node.description = {.hostname = "pi", .engine_version = "0.16.1"};
+  node.state = NodeState::kDown;
+  DoctorReport report;
+  check_nodes(store, report);
+  CHECK(report.problems.at(0).message ==
+        "The node pi is down, and it runs Panal 0.16.1, but 0.22.0 or later is required: upgrade it.");
+}
+
 TEST_CASE("doctor: the clock that differs from the majority is the wrong one") {
   SurveyedSwarm swarm;
   swarm.add("a", NodeRole::kManager);
@@ -64,16 +76,6 @@ TEST_CASE("doctor: the clock that differs from the majority is the wrong one") {
   CHECK(swarm.summary() == "clock@b");
   swarm.add("c", NodeRole::kWorker).clock_offset = -1min + 2s;
   CHECK(swarm.summary() == "clock@a");
-}
-
-TEST_CASE("doctor: a node with an older release is a note, not a problem") {
-  SurveyedSwarm swarm;
-  swarm.add("a", NodeRole::kManager);
-  swarm.add("b", NodeRole::kWorker).status = NodeSurvey::Status::kOlderRelease;
-  CHECK(swarm.summary() == "");
-  CHECK(check_swarm(swarm.store, swarm.facts).notes.at(0).ends_with(": b."));
-  swarm.facts.nodes["b"].closed_to[7946] = {"a"};
-  CHECK(swarm.summary() == "ports@b");
 }
 
 TEST_CASE("doctor: a node cannot make its problem that of another object, or have commands run elsewhere") {

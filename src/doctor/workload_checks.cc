@@ -219,15 +219,13 @@ static Problem container_problem(const Store* store, const NodeContainer& contai
 
 static void note_unchecked_workloads(const WorkloadFindings& findings, DoctorReport& report) {
   if (findings.source != WorkloadFindings::Source::kLeader)
-    report.notes.push_back(fmt::format(
-        "The ports of services and the containers on other nodes were not checked, because the leader {}.",
-        findings.source == WorkloadFindings::Source::kOlderLeader ? "runs a release before 0.13.0"
-                                                                  : "has not responded"));
+    report.notes.emplace_back(
+        "The ports of services and the containers on other nodes were not checked, because the leader has "
+        "not responded.");
   if (const uint64_t count = findings.unreported_node_count; count > 0) {
     const uint64_t unnamed = count - findings.unreported_nodes.size();
     report.notes.push_back(fmt::format(
-        "The containers and the tasks' ports were not checked on nodes that run a release before 0.13.0, or "
-        "have not reported yet: {}{}.",
+        "The containers and the tasks' ports were not checked on nodes that have not reported yet: {}{}.",
         join(findings.unreported_nodes, ", "), unnamed == 0 ? "" : fmt::format(" and {} more", unnamed)));
   }
   if (findings.omitted_containers > 0)

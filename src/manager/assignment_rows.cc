@@ -153,7 +153,7 @@ static void add_stack_names(const Store& store, const Service& s, RowsByKey& row
 static void add_rows(const Store& store, const Service& s, RowsByKey& rows) {
   add_stack_names(store, s, rows);
   Service trimmed;
-  // The ingress VIP stays out of the network's table, where nodes of 0.5.0 would resolve names to it.
+  // The ingress network has no names, so its VIP stays out of that network's table.
   for (const auto& v : s.vips) {
     const ClusterNetwork* network = store.network(v.network_id);
     if (network && network->network.ingress)

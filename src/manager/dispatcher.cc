@@ -7,6 +7,7 @@
 #include "manager/ingress_statuses.h"
 #include "manager/leader_errors.h"
 #include "manager/path_collector.h"
+#include "model/release.h"
 #include "network/tunnel_address.h"
 #include "swarm/verdict/service_ports.h"
 #include "swarm/volumes/observations.h"
@@ -35,8 +36,7 @@ struct Dispatcher::Session {
   MonoTime last_sent;
   uint32_t heartbeat_scale = 1;  // The value last sent to the node.
   std::string observed_address;  // Set until it is sent, if the node has advertised a different one.
-  bool supports_scaling = false;
-  bool needs_update = true;  // A write after checked_index may affect the node.
+  bool needs_update = true;      // A write after checked_index may affect the node.
   bool owes_heartbeat = false;
   bool is_queued = false;  // In large_send_queue_.
   bool ended = false;
@@ -106,6 +106,7 @@ Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
   if (first->size() > kMaxHelloBytes)
     co_return fail(Code::kTooLarge, "the node description exceeds the size limit");
   CO_TRY(auto hello, decode_agent_message(*first));
+  CO_TRYV(check_peer_release("this node", hello.description.engine_version));
   // Leadership may have been lost during the read.
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
 
@@ -140,7 +141,6 @@ Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcS
   session->cursor.node_id = node_id;
   session->stream = &stream;
   session->last_sent = deps_.loop.now();
-  session->supports_scaling = hello.supports_scaling;
 
   if (const auto previous = sessions_.find(node_id); previous != sessions_.end())
     cancel_session(*previous->second);
@@ -326,7 +326,7 @@ Task<void> Dispatcher::run_broadcast() {
 // ---- Sending
 
 // Adds a row with the source address of the node's session, unless `address` is empty. The node needs it to
-// notice that it is behind NAT. Older releases ignore the row.
+// notice that it is behind NAT.
 static void append_observed_address(const std::string& node_id, const std::string& address,
                                     std::string& update) {
   if (address.empty()) return;
@@ -416,7 +416,7 @@ Task<Result<>> Dispatcher::write_message(Session& session, std::string message) 
 // scale never decreases in a session, because the node may already be waiting longer.
 void Dispatcher::append_heartbeat_scale(Session& session, std::string& update) {
   const uint32_t scale = deps_.nodes.heartbeat_scale();
-  if (!session.supports_scaling || scale <= session.heartbeat_scale) return;
+  if (scale <= session.heartbeat_scale) return;
   session.heartbeat_scale = scale;
   session.stream->set_keepalive(keepalive_idle(scale));
   deps_.nodes.on_heartbeat_scaled(session.node_id, scale);

@@ -2,7 +2,6 @@
 
 #include "base/json.h"
 #include "manager/project_findings.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -23,22 +22,9 @@ WorkloadFindings FindingServer::collect(const FindingQuery& query) const {
   return findings;
 }
 
-static bool is_led_by_release_without_facts(const RaftNode& raft) {
-  for (const auto& [key, node_ids] : raft.store().indexes.nodes_by_raft_id.all())
-    for (const std::string& id : node_ids)
-      if (const Node& node = *raft.store().node(id);
-          node.raft_id != 0 && node.raft_id == raft.replica().leader_id())
-        return is_older(node, kRelease13);
-  return false;
-}
-
 Task<WorkloadFindings> FindingServer::find(FindingQuery query) {
   if (raft_.is_leader()) co_return collect(query);
   WorkloadFindings findings;
-  if (is_led_by_release_without_facts(raft_)) {
-    findings.source = WorkloadFindings::Source::kOlderLeader;
-    co_return findings;
-  }
   const auto response = co_await queries_.ask_leader(kFindingsMethod, encode_json(query));
   if (!response) co_return findings;
   if (auto decoded = decode_json<WorkloadFindings>(*response)) {

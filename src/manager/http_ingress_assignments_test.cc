@@ -13,7 +13,6 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/table.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -114,7 +113,7 @@ TEST_CASE("http ingress: a node receives only the route that has changed") {
   CHECK(before->sources.size() == 20);
 }
 
-TEST_CASE("http ingress: a node that opts out or runs an older release receives nothing") {
+TEST_CASE("http ingress: a node that opts out receives nothing") {
   RoutedCluster c;
   REQUIRE(c.create("shop", {{"panal.ingress", "shop.org"}}) == "");
   CHECK(c.table() != nullptr);
@@ -122,12 +121,6 @@ TEST_CASE("http ingress: a node that opts out or runs an older release receives 
   CHECK(c.table() == nullptr);
   c.change_node([](Node& node) { node.spec.labels.clear(); });
   CHECK(c.table() != nullptr);
-  c.change_node([](Node& node) { node.description.engine_version = "0.7.0"; });
-  CHECK(c.table() == nullptr);
-
-  CHECK(!check_manager_release(c.store, "a", "0.7.0"));
-  c.change_node([](Node& node) { node.spec.role = NodeRole::kManager; });
-  CHECK(c.create("blog", {{"panal.ingress", "blog.org"}}).contains("upgrade it first"));
 }
 
 TEST_CASE("http ingress: routes follow their secrets and the Traefik setting") {
@@ -234,7 +227,10 @@ TEST_CASE("http ingress: the report says what is wrong with each route") {
   RoutedCluster c;
   c.add_node("b");
   REQUIRE(c.create("shop", {{"panal.ingress", "a.org port=80"}, {"panal.ingress.b", "b.org tls=off"}}) == "");
-  const IngressStatusMap statuses = {{"a", {.is_serving = true}}, {"b", {.error = "port 80 is in use"}}};
+  const std::vector<RouteSource> sources = c.table()->sources;
+  const IngressStatusMap statuses = {
+      {"a", {.is_serving = true, .applied_routes = route_digests(sources, resolve_routes(sources, {}), {})}},
+      {"b", {.error = "port 80 is in use"}}};
   CHECK(report_service_routes(c.store, statuses, c.now).routes.at(0).error == "no task is ready");
   const ProblemSubject shop = ProblemSubject::service(c.service_named("shop").meta.id);
   CHECK(report_service_routes(c.store, statuses, c.now).routes.at(0).caused_by.contains(shop));
@@ -249,12 +245,6 @@ TEST_CASE("http ingress: the report says what is wrong with each route") {
   CHECK(route.expected_nodes == 2);
   CHECK(route.certificate == "pending");
   CHECK(report.routes.at(1).error.contains("must name a port"));
-  for (const char* id : {"a", "b"}) {
-    Node node = c.store.nodes.at(id);
-    node.description.engine_version = "0.7.0";
-    c.put(Kind::kNode, node);
-  }
-  CHECK(report_service_routes(c.store, statuses, c.now).routes.at(1).error.contains("before 0.8.0"));
 }
 
 TEST_CASE("http ingress: the report counts a node only for the routes that its proxy has applied") {
@@ -323,22 +313,12 @@ TEST_CASE("closed ports: the label reaches the node and its saved tables, and ne
     return command ? "" : command.error().message;
   };
   CHECK(label_node("off").contains("must be yes or no"));
-  c.change_node([](Node& node) { node.description.engine_version = "0.8.2"; });
-  CHECK(label_node("no").contains("upgrade it first"));
-  c.change_node([](Node& node) { node.description.engine_version = "0.9.0"; });
   CHECK(c.table() != nullptr);
   CHECK(!wants_closed_ports(c.view.current().mesh_nodes.at(0)));
 
   REQUIRE(label_node("no") == "");
   CHECK(c.table() == nullptr);
   CHECK(wants_closed_ports(decode_assignments(encode(c.view.current())).value().mesh_nodes.at(0)));
-
-  c.add_node("m");
-  Node manager = c.store.nodes.at("m");
-  manager.spec.role = NodeRole::kManager;
-  manager.description.engine_version = "0.8.2";
-  c.put(Kind::kNode, manager);
-  CHECK(!check_ports_can_close(c.store, c.store.nodes.at("a")));
 }
 
 }  // namespace panal

@@ -5,7 +5,6 @@
 #include "image/registry_message.h"
 #include "manager/prefetch_messages.h"
 #include "swarm/plan/draft.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -50,13 +49,8 @@ void ImagePrefetcher::record_result(Prefetch& prefetch, const ClusterTask& task,
   log::info("failed to pre-pull the image on the task's next node",
             {{"task", task.meta.id}, {"node", prefetch.node_id}, {"error", response.error().message}});
 
-  const Service* service = store_.service(task.service_id);
   const Node* node = store_.node(prefetch.node_id);
-  // A manager of a release before 0.9.0 lets a worker prefetch from other nodes only for a singleton.
-  const bool is_conclusive =
-      response.error().code == Code::kNotFound && service && node &&
-      (is_singleton(*service) || check_managers_support(store_, "prefetching", kRelease9));
-  if (is_conclusive)
+  if (node && response.error().code == Code::kNotFound)
     prefetch.error =
         printable_message(display_name(*node) + " cannot get the image: " + response.error().message);
   prefetch.retry_at =

@@ -27,7 +27,7 @@ class ImageShortages {
   ImageShortages(LeaderQueries& queries, const RaftNode& raft);
 
   void record(std::vector<ImageShortage> shortages) { shortages_ = std::move(shortages); }
-  // Fails if there is no leader, or if it runs a release before 0.9.0.
+  // Fails if there is no leader.
   Task<Result<std::vector<ImageShortage>>> list();
 
  private:

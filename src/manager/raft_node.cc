@@ -128,7 +128,7 @@ Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
     replica_.receive(now_ms(deps_.loop), message);
     schedule_tick();
   }
-  co_return replica_.write_error();  // Older releases send and expect an empty response.
+  co_return replica_.write_error();
 }
 
 // ---- Proposals

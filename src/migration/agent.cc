@@ -189,7 +189,7 @@ class Agent {
       case Step::kListChanges:
         return describe_changes(request);
       case Step::kListLeftBehind:
-        return describe_left_behind(request);
+        return describe_left_behind();
       case Step::kFinish:
         return done(finish());
       case Step::kFollow:
@@ -274,7 +274,8 @@ class Agent {
     };
     add(panal ? list_changes(*panal) : fail(panal.error()));
     if (panal && !journal_->is_follower()) add(list_lost_features(host_.panal(), scope));
-    if (const auto checked = host_.run({"check-guard"}); !checked) changes.push_back(checked.error().message);
+    if (const auto checked = host_.run({"check-installed-release"}); !checked)
+      changes.push_back(checked.error().message);
     return JsonObject{
         {"Changes", to_json(changes)},
         {"Obstacles", to_json(obstacles)},
@@ -282,11 +283,9 @@ class Agent {
         {"HasFirstManagerReturned", journal_->is_follower() && has_first_manager_returned(*journal_)}};
   }
 
-  // Commands and agents before 0.12.0 exchange only the list.
-  Result<Json> describe_left_behind(const Json& request) {
+  Result<Json> describe_left_behind() {
     TRYV(prepare_finish(host_, *journal_));
     Json objects = to_json(std::vector(journal_->skipped.begin(), journal_->skipped.end()));
-    if (!bool_at(request, {"AsObject"})) return objects;
     return JsonObject{{"Objects", std::move(objects)}};
   }
 

@@ -109,29 +109,23 @@ Result<std::vector<std::string>> list_changes(const Inventory& panal) {
   return changes;
 }
 
-// An earlier release lacks the route of a later feature.
-template <class T>
-static Result<T> unless_unsupported(Result<T> response) {
-  return !response && response.error().code == Code::kNotFound ? T{} : std::move(response);
-}
-
 Result<std::vector<std::string>> list_lost_features(const client::Client& panal, Scope scope) {
   std::vector<std::string> lost;
   if (scope == Scope::kSwarm) {
-    TRY(const AddressReport floating, unless_unsupported(client::fetch_floating_address(panal)));
+    TRY(const AddressReport floating, client::fetch_floating_address(panal));
     if (!floating.address.empty())
       lost.push_back("the floating address " + floating.address + " was set, and would no longer respond");
   }
-  TRY(IngressSettings ingress, unless_unsupported(client::IngressSettingsApi(panal).get()));
+  TRY(IngressSettings ingress, client::IngressSettingsApi(panal).get());
   ingress.is_configured = false;
   if (ingress != IngressSettings{})
     lost.emplace_back("the HTTP ingress was configured, and would no longer serve its sites");
-  TRY(const BackupStatus backups, unless_unsupported(client::BackupApi(panal).status()));
+  TRY(const BackupStatus backups, client::BackupApi(panal).status());
   if (!backups.target.empty()) lost.emplace_back("off-site backups were set up, and would no longer run");
-  TRY(const AlertStatus alerts, unless_unsupported(client::AlertApi(panal).status()));
+  TRY(const AlertStatus alerts, client::AlertApi(panal).status());
   if (!alerts.channels.empty() || !alerts.heartbeat.empty())
     lost.emplace_back("alerts were set up, and would no longer be sent");
-  TRY(const Json users, unless_unsupported(panal.get("/panal/users")));
+  TRY(const Json users, panal.get("/panal/users"));
   if (!array_at(users, {}).empty()) lost.emplace_back("users were created, and would lose their access");
   return lost;
 }

@@ -30,7 +30,7 @@ static Result<std::vector<std::string>> read_process_list(const std::string& pid
 }
 
 static Result<Settings> read_panal_settings() {
-  if (!exists(kSettingsFile)) return Settings{.file = {{"allow-backup-get", false}}};
+  if (!exists(kSettingsFile)) return Settings{};
   Settings settings{.flags = parse_options_file(read_file(kOptionsFile).value_or(""))};
   // A link leads to Docker's file.
   if (std::filesystem::is_symlink(kSettingsFile)) return settings;

@@ -27,8 +27,7 @@ class NodeLink {
   std::string name;
   std::string node_id;
   bool is_manager = false;
-  bool is_finished = false;         // It has deleted Docker's data.
-  bool can_verify_rollback = true;  // Releases before 0.15.0 lack that step.
+  bool is_finished = false;  // It has deleted Docker's data.
 
  private:
   NodeLink(pid_t pid, Fd input, Fd output);

@@ -178,7 +178,6 @@ Json describe_data_locations(const Journal& journal, const Inventory& panal) {
 
 // Describes the data on `node` that an idle service may have used, or returns an empty string.
 static std::string describe_missed_data(const Json& service, const Json& node) {
-  if (bool_at(node, {"IsUnchecked"})) return "may have data on " + string_at(node, {"Hostname"});
   const std::string id = string_at(node, {"NodeID"});
   if (id.empty() || std::ranges::count(strings_at(service, {"Nodes"}), id) > 0) return "";
   // If the sources are unknown, any volume may be the service's.
@@ -193,11 +192,6 @@ static std::string describe_missed_data(const Json& service, const Json& node) {
 
 void check_data_locations(const JsonArray& nodes, std::vector<std::string>& risks,
                           std::vector<std::string>& obstacles) {
-  for (const Json& node : nodes)
-    if (bool_at(node, {"IsUnchecked"}))
-      risks.push_back(string_at(node, {"Hostname"}) +
-                      ": its release is older than 0.16.0, and does not check that Docker gets the current "
-                      "data: first upgrade it");
   for (const Json& service : array_at(nodes.at(0), {"IdleServices"})) {
     const std::string name = string_at(service, {"Name"});
     risks.push_back("service " + name +

@@ -20,8 +20,7 @@ std::vector<std::string> find_moved_services(const Journal& journal, const Swarm
 // Describes this node's volumes. The first manager adds Docker's services with data that have no task in
 // Panal, and which a rollback therefore starts on their former nodes.
 Json describe_data_locations(const Journal& journal, const Inventory& panal);
-// Compares the results of describe_data_locations() from all nodes. A node before 0.16.0 has only Hostname
-// and IsUnchecked.
+// Compares the results of describe_data_locations() from all nodes.
 void check_data_locations(const JsonArray& nodes, std::vector<std::string>& risks,
                           std::vector<std::string>& obstacles);
 

@@ -63,7 +63,6 @@ TEST_CASE("migration obstacles: an idle service with an older journal or an olde
     journal.manager_count = 1;
     journal.constraints["db"].sources = {"data"};
     CHECK(obstacles_with(with_other) == "");
-    CHECK(obstacles_with(R"({"Hostname": "node2", "IsUnchecked": true})").contains("may have data on node2"));
   }
 }
 

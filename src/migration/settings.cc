@@ -115,11 +115,8 @@ Result<Settings> convert_settings(const Settings& docker, const std::vector<std:
   std::erase(own_flags, "--limit-logs");
   take_flags(own_flags, {"--data-root"});
   out.flags.insert(out.flags.end(), own_flags.begin(), own_flags.end());
-  // The file later takes the place of Docker's, which installers overwrite.
-  if (const Json* allowed = out.file.if_contains("allow-backup-get")) {
-    out.flags.push_back("--allow-backup-get=" + dump(*allowed));
-    out.file.erase("allow-backup-get");
-  }
+  // The installers of earlier releases wrote it, and dockerd would reject it.
+  out.file.erase("allow-backup-get");
   for (const std::string& flag : out.flags)
     if (flag.empty() || flag.find_first_of(" \t\r\n\"'\\$`") != std::string::npos)
       return fail(Code::kUnsupported,

@@ -39,12 +39,12 @@ TEST_CASE("migration settings: a configured proxy takes precedence over the unit
   CHECK(converted->file.at("proxies") == *parse_json(R"({"http-proxy": "http://file", "no-proxy": "a,b"})"));
 }
 
-TEST_CASE("migration settings: Panal's own take precedence, and backups stay protected by a flag") {
+TEST_CASE("migration settings: Panal's own take precedence") {
   const auto converted =
       convert_settings(make_settings(R"({"log-level": "warn"})"), {},
                        make_settings(R"({"log-level": "debug", "allow-backup-get": false})"));
   CHECK(dump(converted->file) == R"({"log-level":"debug"})");
-  CHECK(parse_options_file(format_options_file(converted->flags)) == Flags{"--allow-backup-get=false"});
+  CHECK(converted->flags.empty());
 }
 
 TEST_CASE("migration settings: the log limit of a first installation does not apply") {

@@ -32,7 +32,7 @@ struct IngressSettingsUpdate {
   std::optional<std::map<std::string, std::string>> traefik_options = {};  // replaces the whole map
 };
 
-// The response. Releases before 0.16.0 return only the settings.
+// The response.
 struct UpdatedIngressSettings : IngressSettings {
   bool is_dns_verified = false;  // The name servers returned each test record.
   std::vector<std::string> warnings = {};

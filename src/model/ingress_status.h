@@ -43,9 +43,9 @@ struct IngressStatus {
   bool is_serving = false;  // The proxy listens on ports 80 and 443.
   std::string error;        // Why the proxy does not run or is outdated, and the remedy.
   std::vector<RouteProblem> problems;
-  // The route_digests() of the services' routes that the proxy has loaded. Releases before 0.9.0 omit it.
+  // The route_digests() of the services' routes that the proxy has loaded.
   std::optional<std::vector<uint32_t>> applied_routes = {};
-  // It leaves out the containers that a person has stopped. Releases before 0.13.0 omit and ignore it.
+  // It leaves out the containers that a person has stopped.
   std::vector<FailingRoute> container_routes = {};
   bool has_port_conflict = false;  // Not in the JSON.
 

@@ -2,17 +2,12 @@
 #pragma once
 #include <array>
 
+#include "base/result.h"
 #include "base/text.h"
 
 namespace panal {
 
 using Release = std::array<int64_t, 3>;
-constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0},
-                  kRelease8 = {0, 8, 0}, kRelease9 = {0, 9, 0}, kRelease10 = {0, 10, 0},
-                  kRelease11 = {0, 11, 0}, kRelease12 = {0, 12, 0}, kRelease13 = {0, 13, 0},
-                  kRelease14 = {0, 14, 0}, kRelease15 = {0, 15, 0}, kRelease16 = {0, 16, 0},
-                  kRelease17 = {0, 17, 0}, kRelease18 = {0, 18, 0}, kRelease19 = {0, 19, 0},
-                  kRelease21 = {0, 21, 0};
 
 // A component that is missing or not a number counts as 0.
 inline Release parse_release(const std::string& version) {
@@ -22,5 +17,9 @@ inline Release parse_release(const std::string& version) {
     number[i] = parse_int(components[i]).value_or(0);
   return number;
 }
+
+// Fails with kUnsupported if a node or a daemon runs a release before 0.22.0. This release works with no
+// earlier one, although it opens the data of all. An empty version is unknown, and passes.
+Result<> check_peer_release(std::string_view peer, const std::string& version);
 
 }  // namespace panal

@@ -20,7 +20,7 @@ struct NodeStatus {
   std::string id, name;
   std::string role;                // "leader", "manager", "worker", or "standalone" outside a swarm
   std::string state;               // "ready", "down", "unknown", or "drain" or "pause" for a ready node
-  std::optional<HostUsage> usage;  // unset if the node has not responded, or runs an earlier release
+  std::optional<HostUsage> usage;  // unset if the node has not responded
 };
 
 struct SiteStatus {

@@ -1,10 +1,7 @@
-// The adapter between typed statuses and their texts. Releases before 0.13.0 send and store only the texts,
-// and drop the typed members when they rewrite an object. The JSON decoders derive a missing member here, so
-// all other code sees only types.
+// The adapter between typed statuses and their texts. Releases before 0.13.0 stored only the texts. The JSON
+// decoders derive a missing member here, so all other code sees only types.
 //
-// The texts that these functions recognize are part of the wire format, because older managers and clients
-// read them too. A writer must set the value that is derived from its text. Otherwise, managers would differ
-// once one has received a snapshot from an older leader.
+// The texts that these functions recognize are part of the stored format.
 #pragma once
 #include <optional>
 

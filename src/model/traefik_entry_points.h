@@ -14,8 +14,6 @@
 
 namespace panal {
 
-constexpr const char* kListenOptionsFeature = "Traefik's further ports and single addresses";
-
 struct EntryPointAddress {
   uint16_t port = 0;
   std::set<std::string> ips = {};  // empty: all of the host's

@@ -10,7 +10,7 @@ namespace panal {
 
 class HostMonitor {
  public:
-  // Returns an entry for each of the nodes that has responded. An older one sends no sample.
+  // Returns an entry for each of the nodes that has responded.
   using Samples = std::map<std::string, std::optional<HostSample>>;
   using RequestSamples = std::function<Task<Samples>(std::vector<std::string> node_ids)>;
   HostMonitor(Loop& loop, RequestSamples request_samples)

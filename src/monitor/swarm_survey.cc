@@ -89,9 +89,7 @@ class Survey {
     step.data_address = member.data_address;
     auto response = co_await inspector_.request(member.is_self ? "" : member.address, std::move(step));
     if (response) co_return std::move(*response);
-    // A release without this RPC rejects it as an unknown method, which is kUnsupported.
-    const bool is_older = response.error().code == Code::kUnsupported;
-    member.result.status = is_older ? Status::kOlderRelease : Status::kUnreachable;
+    member.result.status = Status::kUnreachable;
     member.result.error = response.error().message;
     co_return std::nullopt;
   }

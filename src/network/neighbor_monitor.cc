@@ -84,8 +84,7 @@ void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime 
   // On a slow link, a response may still be on its way, so the rounds of its latency do not count.
   const int overdue_rounds = ++node.missed_rounds - latency_rounds(node.status);
   if (overdue_rounds > 0) node.responsive_rounds = 0;
-  const bool may_ignore_probes = node.policy.trust == Trust::kAlways && !node.status.has_responded;
-  if (overdue_rounds < kMissedRounds || may_ignore_probes || !silent_.insert(name).second) return;
+  if (overdue_rounds < kMissedRounds || !silent_.insert(name).second) return;
 
   unconfirmed_.erase(name);
   if (now - node.status.changed_at > kFailureResetTime) node.failure_count = 0;

@@ -24,7 +24,6 @@ class NeighborMonitor {
   enum class Trust {
     kAfterResponse,  // It is unconfirmed, and becomes silent if it misses its probes.
     kUntilMissed,    // It becomes silent if it misses its probes.
-    kAlways,         // It may not support probes, so its misses count only after a response.
   };
   struct Policy {
     Trust trust = Trust::kUntilMissed;

@@ -133,18 +133,6 @@ TEST_CASE("an idle neighbor gets one probe per interval, and its failure is dete
   CHECK(fixture.rounds_until(true) * NeighborMonitor::kProbeInterval <= 3s + 600ms);
 }
 
-TEST_CASE("a neighbor that may not support probes is not marked silent until it has responded once") {
-  ProbeFixture fixture;
-  fixture.policy.trust = Trust::kAlways;
-  fixture.unreachable = {"a", "b"};
-  fixture.rounds(50);
-  CHECK(fixture.monitor.silent().empty());
-  fixture.unreachable = {};
-  fixture.rounds(2);
-  fixture.unreachable = {"a"};
-  CHECK(fixture.rounds_until(true) <= 5);
-}
-
 TEST_CASE("thousands of idle neighbors are not probed, and silent ones at most ten per second") {
   ProbeFixture fixture;
   fixture.active = fixture.nodes = {};

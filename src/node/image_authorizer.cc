@@ -6,14 +6,11 @@
 #include "node/image_references.h"
 #include "node/swarm_node.h"
 #include "swarm/orchestrator/spec_change.h"
-#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
 // The request is an ImageNeed. The call fails with kNotFound if the node does not need the image.
 static constexpr const char* kNeedsImageMethod = "/panal.Manager/NeedsImage";
-// The request is a node ID, and the response is a platform such as "linux/arm64".
-static constexpr const char* kNodePlatformMethod = "/panal.Manager/NodePlatform";
 static constexpr Duration kManagerTimeout = 10s;
 
 struct ImageNeed {
@@ -63,9 +60,6 @@ static bool is_needed(const Store& store, const ImageNeed& need) {
 ImageAuthorizer::ImageAuthorizer(SwarmNode& swarm) : swarm_(swarm) {
   swarm_.transport().serve(kNeedsImageMethod, {"worker", "manager"},
                            [this](Peer, std::string request) { return on_needs_image(std::move(request)); });
-  swarm_.transport().serve(kNodePlatformMethod, {"worker", "manager"}, [this](Peer, std::string node_id) {
-    return on_node_platform(std::move(node_id));
-  });
 }
 
 // Serves kNeedsImageMethod, and fails with kNotFound unless the node needs the image. This manager may apply
@@ -79,13 +73,6 @@ Task<Result<std::string>> ImageAuthorizer::on_needs_image(std::string request) {
   co_return std::string("{}");
 }
 
-Task<Result<std::string>> ImageAuthorizer::on_node_platform(std::string node_id) {
-  CO_TRY(const ManagerPtr manager, swarm_.require_manager());
-  const Node* node = manager->store().node(node_id);
-  if (!node) co_return fail(Code::kNotFound, "node " + node_id + " not found");
-  co_return node_platform(node->description).text();
-}
-
 // Tries the managers in turn, until one succeeds or responds with kNotFound.
 Task<Result<std::string>> ImageAuthorizer::call_manager(std::string method, std::string request) {
   Result<std::string> response = fail(Code::kUnavailable, "no manager responded");
@@ -96,18 +83,10 @@ Task<Result<std::string>> ImageAuthorizer::call_manager(std::string method, std:
   co_return response;
 }
 
-Task<Result<ImagePlatform>> ImageAuthorizer::platform_of(std::string node_id) {
-  auto call = swarm_.manager() ? on_node_platform(node_id) : call_manager(kNodePlatformMethod, node_id);
-  CO_TRY(const std::string platform, co_await std::move(call));
-  co_return parse_platform(platform);
-}
-
 Task<Result<>> ImageAuthorizer::authorize(std::string node_id, ImagePeers::ImageNames names) {
   const std::string request = encode_json(ImageNeed{std::move(node_id), std::move(names)});
   auto call = swarm_.manager() ? on_needs_image(request) : call_manager(kNeedsImageMethod, request);
-  const Result<std::string> response = co_await std::move(call);
-  // A manager of release 0.3.0 does not implement this RPC, and the transfer is then allowed.
-  if (!response && response.error().code != Code::kUnsupported) co_return fail(response.error());
+  CO_TRYV(co_await std::move(call));
   co_return Result<>{};
 }
 

@@ -66,11 +66,7 @@ Task<Result<std::string>> JoinServer::on_join(Peer peer, std::string bytes) {
 Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, JoinRequest request) {
   const Store& store = manager->store();
   CO_TRY(const NodeRole role, CaServer::authenticate_secret(store.cluster, request.secret));
-  // Releases up to 0.4.0 do not send their version.
-  const std::string version = request.version.empty() ? "0.4.0" : request.version;
-  // The swarm may use features that an older release lacks.
-  CO_TRYV(check_node_release(store, "this node", version));
-  if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
+  CO_TRYV(check_joining_release(store, request.version));
 
   Node node;
   node.meta.id = request.node_id.empty() ? entropy_.swarm_id() : request.node_id;
@@ -85,8 +81,6 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   command.time = loop_.wall_now();
   if (request.node_id.empty()) command.put(Kind::kNode, node);
   CO_TRYV(co_await manager->propose(std::move(command)));
-  // The leader may have converted the stored documents meanwhile. The node's entry now prevents that.
-  if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
   JoinResponse response = make_join_response(store, node.meta.id, role, certificate);
   // A node without --advertise-addr may advertise the address from which its request came.

@@ -17,7 +17,7 @@ struct ManagerLocation {
   std::string node_id;
   uint64_t raft_id = 0;
   std::string address;  // The advertised IP address and port.
-  // The IDs in the manager's Raft configuration. Only LAN responses have them, since release 0.8.2.
+  // The IDs in the manager's Raft configuration. Only LAN responses have them.
   std::vector<uint64_t> raft_members = {};
 };
 

@@ -30,7 +30,7 @@ class ManagerLocator {
   void reconcile_socket();
 
   // Asks the manager at `address` for its location, on either transport, and records it. During a search, the
-  // agent then tries that address first. Releases up to 0.6.2 respond without a location.
+  // agent then tries that address first.
   Task<Result<std::optional<ManagerLocation>>> locate(std::string address);
   // Returns nullopt unless a manager is running on this node.
   std::optional<ManagerLocation> own_location() const;

@@ -6,7 +6,6 @@
 #include "model/backups_json.h"
 #include "store/document_form.h"
 #include "store/rules.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/rehearsal.h"
 
 namespace panal {
@@ -90,7 +89,7 @@ Task<void> ObjectStore::convert_documents() {
   if (command.empty()) co_return;
   command.time = loop_.wall_now();
   if (co_await manager->propose(std::move(command)))
-    log::info("converted the stored users, backups and alerts, so managers now need release 0.13.0");
+    log::info("converted the stored users, backups and alerts");
 }
 
 bool ObjectStore::is_leader() const {
@@ -159,7 +158,6 @@ Task<Result<>> ObjectStore::edit_all(Edit change) {
   CO_TRY(const ManagerPtr manager, swarm_.require_manager());
   for (int conflicts = 0;; ++conflicts) {
     const Store& store = manager->store();
-    if (store.objects.empty()) CO_TRYV(check_managers_support(store, kRecoveryFeature, kRelease10));
     ObjectEdit objects(store.object_table());
     CO_TRYV(change(objects));
     Command command = make_object_command(store, objects);

@@ -16,7 +16,6 @@ SwarmNode::SwarmNode(SwarmDeps deps)
       prefetch_server_(deps_.loop, deps_.transport, deps_.images, background_) {
   if (!deps_.images) return;
   deps_.images->authorize_worker = std::bind_front(&ImageAuthorizer::authorize, &image_authorizer_);
-  deps_.images->platform_of_node = std::bind_front(&ImageAuthorizer::platform_of, &image_authorizer_);
   deps_.images->serve();
 }
 

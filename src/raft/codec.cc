@@ -55,7 +55,7 @@ std::string encode_batch(const std::vector<Message>& messages) {
     out->set_disrupt(m.disrupt);
     for (const auto& e : m.entries) to_proto(e, *out->add_entries());
     if (m.type == MessageType::kInstall) to_proto(m.snapshot, *out->mutable_snapshot());
-    out->set_supports_chunks(m.supports_chunks);
+    out->set_supports_chunks(true);
   }
   return batch.SerializeAsString();
 }
@@ -86,7 +86,6 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
       m.entries.push_back(from_proto(e));
     }
     if (in.has_snapshot()) m.snapshot = from_proto(in.snapshot());
-    m.supports_chunks = in.supports_chunks();
     out.push_back(std::move(m));
   }
   return out;

@@ -73,9 +73,8 @@ struct Message {
   // `disrupt` marks the vote request of a leadership transfer, which a voter considers even if it has a
   // leader.
   bool granted = false, pre_vote = false, disrupt = false;
-  Snapshot snapshot;            // For kInstall.
-  bool supports_chunks = true;  // False if the sender runs 0.3.0 or older.
-  std::string sender_address;   // The sender's current address. Empty if it runs 0.6.2 or older.
+  Snapshot snapshot;           // For kInstall.
+  std::string sender_address;  // The sender's current address.
 };
 
 struct Effects {

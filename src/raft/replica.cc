@@ -21,13 +21,10 @@ Replica::Replica(std::unique_ptr<Core> core, Id id, Disk& disk, StateMachine& ma
       default_retention_(retention),
       snapshot_taker_(disk, machine,
                       [this](Result<Snapshot> written) { commit_snapshot(std::move(written)); }),
-      snapshot_sender_({.core = *core_,
-                        .disk = disk,
-                        .machine = machine,
-                        .log = log_,
-                        .last_seen_ms = last_seen_ms_,
-                        .is_leader = [this] { return is_leader(); },
-                        .send = [this](Message message) { send_(std::move(message)); }}) {}
+      snapshot_sender_(
+          {.core = *core_, .log = log_, .last_seen_ms = last_seen_ms_, .send = [this](Message message) {
+             send_(std::move(message));
+           }}) {}
 
 // Stops the replica permanently after an unrecoverable error, and fails all pending proposals.
 void Replica::fail_stop(std::string reason) {
@@ -235,7 +232,7 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
     if (m.type == MessageType::kAppend) {
       send_append(std::move(m), count);
     } else if (m.type == MessageType::kInstall) {
-      if (snapshot_) snapshot_sender_.offer(now_ms_, std::move(m), *snapshot_);
+      if (snapshot_) snapshot_sender_.offer(std::move(m), *snapshot_);
     } else {
       send_(std::move(m));
     }
@@ -311,7 +308,6 @@ Configuration Replica::newest_configuration() const {
 void Replica::receive(uint64_t now_ms, const Message& message) {
   // While the disk rejects writes, the replica drops messages as if it were partitioned.
   if (deferred_) return;
-  snapshot_sender_.set_supports_chunks(message.from, message.supports_chunks);
   last_seen_ms_[message.from] = now_ms;
   if (message.type == MessageType::kInstall && message.snapshot.is_chunked)
     return handle_snapshot_offer(now_ms, message);

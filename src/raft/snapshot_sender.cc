@@ -2,23 +2,15 @@
 
 #include <algorithm>
 
-#include "base/log.h"
-
 namespace panal::raft {
 
-// The limits for the log that is retained during a download, and for a snapshot in a single message.
-static constexpr size_t kMaxRetainedLogBytes = 256 << 20, kMaxLegacySnapshotBytes = 60 << 20;
+// The limit for the log that is retained during a download.
+static constexpr size_t kMaxRetainedLogBytes = 256 << 20;
 static constexpr uint64_t kOfferTimeoutMs = 60'000;
 
-void SnapshotSender::set_supports_chunks(Id peer, bool supports_chunks) {
-  if (supports_chunks)
-    chunk_capable_.insert(peer);
-  else
-    chunk_capable_.erase(peer);
-}
-
-void SnapshotSender::offer(uint64_t now_ms, Message message, const Snapshot& latest) {
-  if (!chunk_capable_.contains(message.to)) return send_in_one_message(now_ms, std::move(message), latest);
+void SnapshotSender::offer(Message message, const Snapshot& latest) {
+  // An offer retains the log, so a peer gets none until it has responded.
+  if (!deps_.last_seen_ms.contains(message.to)) return;
   Snapshot& offered = offers_.try_emplace(message.to, latest).first->second;
   // Offer the latest snapshot if the follower already has the old one, or if the log after it is gone.
   if (deps_.core.match_index(message.to).value_or(0) >= offered.index || !deps_.log.at(offered.index))
@@ -28,48 +20,12 @@ void SnapshotSender::offer(uint64_t now_ms, Message message, const Snapshot& lat
   deps_.send(std::move(message));
 }
 
-// Sends the snapshot in one message to a manager of release 0.3.0 or older. This is expensive for both sides,
-// so it is rate-limited by size.
-void SnapshotSender::send_in_one_message(uint64_t now_ms, Message message, const Snapshot& latest) {
-  const auto file = latest.file;
-  if (now_ms < next_legacy_snapshot_ms_[message.to]) return;
-  // Wait one second plus the time that the transfer takes at 10 MB/s.
-  next_legacy_snapshot_ms_[message.to] = now_ms + 1000 + file->bytes() / 10'000;
-  if (file->bytes() > kMaxLegacySnapshotBytes) {
-    log::warn("the Raft snapshot is too large for a manager that runs an older release; upgrade that manager",
-              {{"address", message.address}, {"bytes", file->bytes()}});
-    return;
-  }
-  message.snapshot = latest;
-  message.snapshot.file.reset();
-  struct Work {
-    std::shared_ptr<StateMachine::SnapshotBuilder> builder;
-    Message message;
-    bool serialized = false;
-  };
-  const auto work = std::make_shared<Work>(deps_.machine.make_snapshot_builder(), std::move(message));
-  // Another thread merges the chunks. The result is sent only if this replica still leads in the same term.
-  deps_.disk.run_in_background(
-      [work, file] {
-        for (size_t i = 0; i < file->chunk_count(); ++i)
-          if (auto chunk = file->read(i); !chunk || !work->builder->add_chunk(*chunk)) return;
-        work->message.snapshot.data = work->builder->serialize();
-        work->serialized = true;
-      },
-      [this, alive = std::weak_ptr<char>(alive_), work] {
-        if (!alive.expired() && work->serialized && deps_.is_leader() &&
-            deps_.core.term() == work->message.term)
-          deps_.send(std::move(work->message));
-      });
-}
-
 std::shared_ptr<const SnapshotFile> SnapshotSender::offered_file_at(Index index) const {
   for (const auto& [id, offered] : offers_)
     if (offered.index == index) return offered.file;
   return nullptr;
 }
 
-// Each offer's follower has a last_seen_ms entry, because it has announced that it supports chunks.
 void SnapshotSender::expire_offers(uint64_t now_ms) {
   std::erase_if(offers_, [&](const auto& entry) {
     const auto& [id, offered] = entry;

@@ -15,21 +15,15 @@ class SnapshotSender {
  public:
   struct Deps {
     Core& core;
-    Disk& disk;
-    StateMachine& machine;
     const LogTail& log;
     const std::map<Id, uint64_t>& last_seen_ms;  // When each peer last sent a message.
-    std::function<bool()> is_leader;
     std::function<void(Message)> send;
   };
   explicit SnapshotSender(Deps deps) : deps_(std::move(deps)) {}
 
-  // Records whether a peer can download a snapshot, which managers up to release 0.3.0 cannot. A peer that
-  // has sent no message yet receives the snapshot in one message.
-  void set_supports_chunks(Id peer, bool supports_chunks);
   // Adds a snapshot to an install message of the core, and sends it. The core requests this with every
   // heartbeat until the follower has the snapshot.
-  void offer(uint64_t now_ms, Message message, const Snapshot& latest);
+  void offer(Message message, const Snapshot& latest);
   // Returns the snapshot at `index` if it was offered to a follower, and otherwise null.
   std::shared_ptr<const SnapshotFile> offered_file_at(Index index) const;
   // Withdraws the offers that are complete, have timed out or would retain too much of the log.
@@ -38,13 +32,8 @@ class SnapshotSender {
   std::optional<Index> oldest_offer() const;
 
  private:
-  void send_in_one_message(uint64_t now_ms, Message message, const Snapshot& latest);
-
   const Deps deps_;
   std::map<Id, Snapshot> offers_;  // By follower.
-  std::set<Id> chunk_capable_;
-  std::map<Id, uint64_t> next_legacy_snapshot_ms_;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace panal::raft

@@ -36,8 +36,6 @@ class StateMachine {
    public:
     virtual ~SnapshotBuilder() = default;
     virtual Result<> add_chunk(const std::string& chunk) = 0;
-    // Returns the state as a single chunk, for managers up to 0.3.0.
-    virtual std::string serialize() const = 0;
   };
   virtual std::shared_ptr<SnapshotBuilder> make_snapshot_builder() = 0;
   // Swaps the machine's state with the builder's.

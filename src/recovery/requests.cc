@@ -12,7 +12,6 @@
 #include "recovery/restore/placement.h"
 #include "recovery/restore/plan.h"
 #include "recovery/storage/history.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -137,15 +136,8 @@ Task<Result<uint64_t>> request_backup_check(const BackupContext& context, int pe
   });
 }
 
-// An older leader would ignore these requests.
-static Result<> check_leader_supports(const BackupContext& context, const std::string& command) {
-  const Store* store = context.objects.store();
-  return store ? check_managers_support(*store, command, kRelease15) : Result<>{};
-}
-
 Task<Result<uint64_t>> request_backup_removal(const BackupContext& context, BackupRemoval removal) {
   CO_TRY(const BackupSettings current, co_await require_backup_settings(context));
-  CO_TRYV(check_leader_supports(context, "backup rm"));
   if (read_backup_state(context.objects.table(), current.target.url).served_removal <
       current.requested_removal)
     co_return fail(Code::kConflict, "another deletion has not ended: see \"panal backup status\"");
@@ -182,7 +174,6 @@ Task<Result<std::vector<BackupItem>>> forget_items(const BackupContext& context,
                                                    Cancel cancel) {
   CO_TRYV(check_not_rehearsal(context));
   CO_TRY(BackupArchive archive, co_await open_backups(context, {}, std::move(cancel)));
-  CO_TRYV(check_leader_supports(context, "backup forget"));
   CO_TRY(const BackupManifest manifest, co_await archive.select({}));
   std::vector<BackupItem> items;
   for (const std::string& name : removal.names) {

@@ -36,7 +36,6 @@ class StoreSnapshotSource final : public raft::StateMachine::SnapshotSource {
 class StoreSnapshotBuilder final : public raft::StateMachine::SnapshotBuilder {
  public:
   Result<> add_chunk(const std::string& chunk) override;
-  std::string serialize() const override { return store_.snapshot(); }
   // Replaces the contents of `store` with the assembled state. The builder then holds the old state.
   void swap_into(Store& store);
 

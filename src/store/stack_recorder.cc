@@ -12,13 +12,14 @@
 
 namespace panal {
 
-// Release 0.11.0 added the history. A node that has not reported its release counts as current.
+// Release 0.11.0 added the history, so the part of a log from before it has none. A node that has not
+// reported its release counts as current.
 static bool is_manager_without_history(const Node& node) {
   const std::vector<std::string> parts = split(node.description.engine_version, '.');
   return node.raft_id != 0 && parts.size() > 1 && parts[0] == "0" && parse_int(parts[1]).value_or(0) < 11;
 }
 
-const Node* find_manager_without_history(const Store& store) {
+static const Node* find_manager_without_history(const Store& store) {
   for (const auto& [raft_id, ids] : store.indexes.nodes_by_raft_id.all())
     for (const std::string& id : ids)
       if (is_manager_without_history(*store.node(id))) return store.node(id);

@@ -15,8 +15,6 @@ constexpr Duration kFailedStackRetention = std::chrono::hours(24);
 // Updates `store.stacks` for a command that has passed its checks and is about to be written.
 void record_stack_changes(Store& store, const Command& command);
 
-// Returns a manager whose release keeps no history, or null. While there is one, no manager keeps any.
-const Node* find_manager_without_history(const Store& store);
 // Returns the stack's history. Without a stored one, the current services form the only revision.
 StackHistory stack_history(const Store& store, const std::string& stack);
 

@@ -1,5 +1,5 @@
-// The ports in a service's row of the routing mesh. Nodes before 0.12.0 publish all of the row's `ports` on
-// every address, so loopback ports are in `spec.ports`, which those nodes ignore.
+// The ports in a service's row of the routing mesh: `ports` has those that are published on every address,
+// and `spec.ports` those on loopback.
 #pragma once
 #include "model/loopback_ports.h"
 

@@ -165,8 +165,7 @@ class Summary {
     if (!down.empty()) out.notes.push_back("Nodes that are down have no paths: " + list_names(down) + ".");
     if (!unreported.empty())
       out.notes.push_back("There is no report from " + list_names(unreported) +
-                          ". The leader collects the reports of all nodes since release 0.7.0, and only "
-                          "managers can show them.");
+                          ". The leader collects the reports of all nodes, and only managers can show them.");
   }
 
   const std::vector<const Node*>& nodes_;

@@ -7,7 +7,6 @@
 #include "base/terminal_text.h"
 #include "model/cluster_state.h"
 #include "network/tunnel_address.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -34,7 +33,6 @@ Result<TransportSettings> request_transport(const Store& store, TransportKind ta
   // the tunnel, a return to WireGuard skips opening and checking it.
   if (target == TransportKind::kPlain)
     return enter_phase(settings, settings.uses_tunnel() ? kCheckingPlain : kPlain);
-  TRYV(check_nodes_support(store, kWireGuardFeature, kRelease7));
   return enter_phase(settings, settings.uses_tunnel() ? kEnteringTunnel : kOpeningTunnel);
 }
 

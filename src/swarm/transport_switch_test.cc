@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include "base/version.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -20,7 +19,6 @@ struct SwitchFixture {
       Node node;
       node.meta.id = id;
       node.description.hostname = id;
-      node.description.engine_version = kVersion;
       node.state = NodeState::kReady;
       node.mesh_index = ++index;
       node.address = "192.168.1." + std::to_string(index);
@@ -129,17 +127,6 @@ TEST_CASE_FIXTURE(SwitchFixture,
   request(TransportKind::kPlain);
   request(TransportKind::kWireGuard);
   CHECK(step(24h) == TransportPhase::kEnteringTunnel);
-}
-
-TEST_CASE_FIXTURE(SwitchFixture, "transport switch: older releases are refused by name") {
-  CHECK(check_node_release(store, "pi", "0.6.2"));
-  node("w1").description.engine_version = "0.6.2";
-  node("w1").state = NodeState::kDown;
-  CHECK(request_transport(store, TransportKind::kWireGuard).error().message ==
-        "w1 runs Panal 0.6.2, which does not support the WireGuard transport: upgrade it first");
-  settings().phase = TransportPhase::kOpeningTunnel;
-  CHECK_FALSE(check_node_release(store, "pi", "0.6.2"));
-  CHECK(check_node_release(store, "pi", "0.7.1"));
 }
 
 TEST_CASE_FIXTURE(SwitchFixture, "transport switch: the relay is the manager that most nodes reach") {

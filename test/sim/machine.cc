@@ -9,7 +9,6 @@ namespace panal::sim {
 static constexpr Duration kRouteCheckPause = 10s;
 static constexpr Duration kObservationDelay = 200ms;
 static constexpr Duration kWarmUpTime = 8s;
-static constexpr const char* kPreviousVersion = "0.17.0";
 
 static std::unexpected<Error> process_gone_error() { return fail(Code::kCancelled, "the process is gone"); }
 
@@ -42,11 +41,6 @@ Machine::Machine(SimLoop& world, Random random, std::string hostname)
 
 void Machine::connect_usb_stick() {
   usb_stick_ = UsbStick::kConnected;
-  notify_description_changed();
-}
-
-void Machine::run_previous_release() {
-  runs_previous_release_ = true;
   notify_description_changed();
 }
 
@@ -295,7 +289,7 @@ bool FakeExecutor::is_waiting_for_devices(const std::string& id) {
 
 std::vector<Mount> FakeExecutor::mounts(const std::string& id) {
   const auto it = machine_.containers.find(id);
-  if (dead_ || it == machine_.containers.end() || machine_.runs_previous_release_) return {};
+  if (dead_ || it == machine_.containers.end()) return {};
   return it->second.mounts;
 }
 
@@ -330,7 +324,7 @@ NodeDescription FakeExecutor::describe() {
   NodeDescription d;
   d.hostname = machine_.hostname_;
   d.architecture = "x86_64";
-  d.engine_version = machine_.runs_previous_release_ ? kPreviousVersion : kVersion;
+  d.engine_version = kVersion;
   d.device_offer = machine_devices(machine_.usb_stick_);
   d.nano_cpus = 4'000'000'000;
   d.memory_bytes = int64_t{8} << 30;

@@ -60,9 +60,6 @@ class Machine {
   std::function<double(const std::string& service_id)> cpu_share;
   std::function<void(const Machine&, const Container&, ContainerEvent)> on_container_event;  // May be unset.
   void lose_power();
-  // From now on, the node reports the previous release, and lets a task start beside that of a removed
-  // service.
-  void run_previous_release();
   // Adds or changes a standalone container with a restart policy. kRestarting means a crash loop.
   void set_standalone(const std::string& name, ContainerStatus status);
 
@@ -85,7 +82,6 @@ class Machine {
   Random random_;
   std::string hostname_;
   UsbStick usb_stick_ = UsbStick::kAbsent;
-  bool runs_previous_release_ = false;
   uint64_t last_run_id_ = 0;
   std::map<std::string, int64_t> data_formats_;       // By the source of a database's mount.
   std::map<std::string, ContainerFacts> standalone_;  // By name.

@@ -37,7 +37,6 @@ struct Group {
   std::function<bool(const Message&)> should_drop = [](const Message&) { return false; };
   std::set<std::pair<Term, Id>> leaders;
   Retention retention;
-  std::set<Id> legacy;  // Servers that cannot download chunks, like 0.3.0.
   size_t chunks_downloaded = 0;
   uint64_t now = 1000;
 
@@ -92,8 +91,6 @@ struct Group {
     auto decoded = decode_batch(encode_batch({m}));
     REQUIRE(decoded.has_value());
     Message in = decoded->at(0);
-    if (legacy.contains(in.from)) in.supports_chunks = false;
-    if (legacy.contains(in.to)) CHECK(!in.snapshot.is_chunked);
     in.address = address(in.from);
     if (isolated.contains(m.from) || isolated.contains(m.to) || should_drop(m)) return true;
     auto it = servers.find(m.to);

@@ -121,11 +121,6 @@ struct ListStateMachine final : StateMachine {
         commands.push_back(data.substr(at, end - at));
       return {};
     }
-    std::string serialize() const override {
-      std::string out;
-      for (const auto& w : commands) out += w + "\n";
-      return out;
-    }
   };
   std::shared_ptr<SnapshotBuilder> make_snapshot_builder() override { return std::make_shared<Builder>(); }
   void install_snapshot(SnapshotBuilder& builder) override {

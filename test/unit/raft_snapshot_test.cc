@@ -12,8 +12,7 @@ struct LaggingGroup : Group {
   Id behind = 0;
   size_t written = 0;
 
-  explicit LaggingGroup(std::set<Id> legacy_ids = {}) {
-    legacy = std::move(legacy_ids);
+  LaggingGroup() {
     retention = {200, 20};
     bootstrap(3);
     behind = leader() == 3 ? 2 : 3;
@@ -69,13 +68,6 @@ TEST_CASE("a new leader offers its own snapshot to a follower that was downloadi
   g.wait([&] { return g[g.behind].applied() > 3000; });
   g.boot(first);
   g.check_all_caught_up();
-}
-
-TEST_CASE("managers up to 0.3.0 send and receive the snapshot in one message") {
-  LaggingGroup g({1, 2, 3});
-  g.boot(g.behind);
-  g.check_all_caught_up();
-  CHECK(g.chunks_downloaded == 0);
 }
 
 TEST_CASE("a full disk delays taking and installing snapshots, and the group recovers") {

@@ -9,7 +9,6 @@
 #include "swarm/assignments.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -42,8 +41,6 @@ void AddressKeeper::wake() {
 void AddressKeeper::assign(const Assignments& assignments) {
   if (is_withdrawn_) return;
   knows_routes_ |= assignments.is_from_leader();
-  has_older_node_ = std::ranges::any_of(assignments.mesh_nodes,
-                                        [](const Node& node) { return is_older(node, kRelease16); });
   if (std::exchange(is_assignment_known_, true) && assignment_ == assignments.floating_address) return;
   assignment_ = assignments.floating_address;
   const Node* self = find_mesh_node(assignments, node_id_);
@@ -102,8 +99,6 @@ Task<Result<>> AddressKeeper::reconcile() {
   if (needs_restart(assignment, config, is_holder))
     co_return co_await start_keepalived(assignment, std::move(config));
 
-  holds_since_release15_ =
-      is_holder && (holds_since_release15_ || keepalived_.priority() >= kRelease15HolderPriority);
   CO_TRYV(keepalived_.set_priority(priority(assignment, is_holder)));
   has_served_ = is_holder && (has_served_ || keepalived_.priority() > kMaxLastResortPriority);
   if (is_connected_()) CO_TRYV(keepalived_.send_heartbeat());
@@ -127,7 +122,6 @@ bool AddressKeeper::needs_restart(const AddressAssignment& assignment, const std
 Task<Result<>> AddressKeeper::start_keepalived(AddressAssignment assignment, std::string config) {
   const FloatingAddress& floating = assignment.floating;
   has_served_ = false;
-  holds_since_release15_ = false;
   conflict_.clear();
   priority_check_ = {};
   if (!facts_ || !is_failure(facts_->role) || facts_->address != floating.address)
@@ -185,11 +179,7 @@ int AddressKeeper::priority(const AddressAssignment& assignment, bool is_holder)
   const bool has_other_proxy = is_holder && has_served_ && deps_.ingress.status().has_port_conflict;
   const bool can_serve = assignment.runs_proxy && knows_routes_ &&
                          (deps_.ingress.status().is_serving || routes.routes().empty() || has_other_proxy);
-  const bool has_standalone_sites = std::ranges::any_of(routes.routes(), [&routes](const HttpRoute& route) {
-    return routes.has_running_standalone_container(route);
-  });
-  return vrrp_priority({assignment.rank, is_holder, can_serve, count_own_sites(deps_.ingress),
-                        has_standalone_sites, has_older_node_, holds_since_release15_});
+  return vrrp_priority({assignment.rank, is_holder, can_serve, count_own_sites(deps_.ingress)});
 }
 
 void AddressKeeper::report_role(const std::string& address, bool is_holder) {

@@ -63,7 +63,6 @@ class AddressKeeper {
   bool is_assignment_known_ = false, is_withdrawn_ = false;
   bool knows_routes_ = false;  // After a reboot, only a manager has the swarm's routes.
   bool has_served_ = false;    // This node holds the address, and not only as a last resort.
-  bool has_older_node_ = false, holds_since_release15_ = false;  // See CandidateState.
   std::optional<MonoTime>
       started_at_;  // Unset if this daemon has not started keepalived, or has seen it end.
   MonoTime next_start_at_;

@@ -69,9 +69,6 @@ int vrrp_priority(const CandidateState& state) {
 
   const auto sites = static_cast<int>(std::min(state.own_site_count, kMaxCountedSites));
   const int standby_penalty = state.is_holder ? 0 : 1;
-  // All nodes must use one scale, and the end of an upgrade must not take the address from a holder's sites.
-  if (state.has_older_node || (state.holds_since_release15 && sites > 0))
-    return kRelease15HolderPriority + (state.has_standalone_sites ? 2 - standby_penalty : -rank_penalty);
   return kHolderPriority + (sites > 0 ? 2 * sites - standby_penalty : -rank_penalty);
 }
 

@@ -13,16 +13,11 @@ constexpr const char* kKeepalivedHeartbeatScript = "[ -s /run/heartbeat ] && : >
 
 // Only a node that can serve has a higher priority.
 constexpr int kMaxLastResortPriority = 120;
-// Only the priorities of release 0.15.0 reach this value.
-constexpr int kRelease15HolderPriority = 251;
 
 struct CandidateState {
   uint32_t rank = 0;
   bool is_holder = false, can_serve = false;
-  size_t own_site_count = 0;          // Other nodes do not serve these.
-  bool has_standalone_sites = false;  // Release 0.15.0 considers only this.
-  bool has_older_node = false;        // A node of the swarm runs a release before 0.16.0.
-  bool holds_since_release15 = false;
+  size_t own_site_count = 0;  // Other nodes do not serve these.
 };
 // keepalived adds this to its base priority of 1.
 int vrrp_priority(const CandidateState& state);

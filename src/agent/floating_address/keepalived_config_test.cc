@@ -21,29 +21,7 @@ TEST_CASE("keepalived: a holder outranks the others for as long as it can serve"
   CHECK(vrrp_priority({8, false, true, 1}) > vrrp_priority({1, true, true}));
   CHECK(vrrp_priority({8, true, true, 1}) > vrrp_priority({1, false, true, 1}));
   CHECK(vrrp_priority({8, false, true, 2}) > vrrp_priority({1, true, true, 1}));
-  CHECK(vrrp_priority({1, true, true, 500}) < kRelease15HolderPriority);
-}
-
-TEST_CASE("keepalived: a swarm with an older node has the priorities of release 0.15.0") {
-  const auto priority = [](CandidateState state) {
-    state.has_older_node = true;
-    return vrrp_priority(state);
-  };
-  CHECK(priority({2, true, true, 3, true}) == 253);
-  CHECK(priority({2, false, true, 3, true}) == 252);
-  CHECK(priority({2, true, true}) == 251);
-  CHECK(priority({1, false, true, 3, false}) == 239);
-  CHECK(priority({8, false, true}) == 155);
-  CHECK(priority({1, false, false, 3, true}) == 108);
-}
-
-TEST_CASE("keepalived: the holder from before an upgrade keeps the address while it has a site") {
-  CandidateState holder{
-      .rank = 2, .is_holder = true, .can_serve = true, .own_site_count = 1, .holds_since_release15 = true};
-  CHECK(vrrp_priority(holder) > vrrp_priority({1, false, true, 500, true}));
-  holder.own_site_count = 0;
-  CHECK(vrrp_priority(holder) > vrrp_priority({1, false, true}));
-  CHECK(vrrp_priority(holder) < vrrp_priority({1, false, true, 1, true}));
+  CHECK(vrrp_priority({1, true, true, 500}) < 254);
 }
 
 TEST_CASE("keepalived: a wrong advertised priority is a fault only while it lasts") {

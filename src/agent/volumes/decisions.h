@@ -33,7 +33,6 @@ struct ReplicaContents {
   DataVersion version;
   std::vector<KeptSnapshot> named;
   bool supports_snapshots = false;
-  // Releases before 0.9.0 set neither, and accept any data.
   bool checks_lineage = false, is_ahead = false;
 };
 // Returns the version that the replica should receive next. Returns nullopt if the replica is current, or

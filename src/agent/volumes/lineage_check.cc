@@ -46,7 +46,7 @@ Task<void> LineageCheck::ask_replica(CopyPtr copy, std::string node_id, Term ter
     } else if (version && copy->newer_replica == node_id) {
       copy->newer_replica.clear();
     }
-    if (version || version.error().code == Code::kUnsupported) co_return;
+    if (version) co_return;
     (void)co_await copy->changed.wait(loop, kAskRetryDelay);
   }
 }

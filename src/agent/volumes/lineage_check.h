@@ -9,7 +9,6 @@ class LineageCheck {
  public:
   explicit LineageCheck(const VolumeContext& context);
 
-  // Fails with kUnsupported if the node runs a release before 0.9.0.
   Task<Result<DataVersion>> ask(std::string node_id, std::string volume_id);
   // Fails if the data may be stale and a replica is ahead of it. A replica that does not respond within a few
   // seconds does not count, unless it was found to be ahead before.

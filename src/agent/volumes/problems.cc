@@ -79,9 +79,7 @@ std::string describe_unrepaired(const VolumeContext& context, const VolumeCopy& 
   const std::string accept = "panal volume verify --trust-primary " + copy.volume.name;
   if (result.unrecovered.count > 0)
     return "the primary has damaged data in " + describe_files(result.unrecovered) + ", which " + node +
-           " could not supply (a node before 0.9.0 cannot); restore a backup, or accept the primary's data "
-           "with: " +
-           accept;
+           " could not supply; restore a backup, or accept the primary's data with: " + accept;
   if (result.undecided.count > 0)
     return "the primary and " + node + " differ in " + describe_files(result.undecided) +
            ", and no checksum shows which is right, so both are kept; check the primary's data, and restore "

@@ -46,13 +46,6 @@ static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& po
   return offer;
 }
 
-// A replica before 0.9.0 cannot save its data, so it stays ahead even if this node's numbers pass its own.
-static bool is_known_to_be_ahead(const VolumeCopy& copy, const ReplicaLink& link,
-                                 const ReplicaContents& replica) {
-  if (replica.checks_lineage) return replica.is_ahead;
-  return link.is_ahead || is_replica_ahead(replica.version, copy.version(), copy.record.primary_epoch);
-}
-
 static void close(ReplicaLink& link) {
   link.is_closed = true;
   link.transfer->cancel();
@@ -175,7 +168,8 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   CO_TRYV(co_await call.write_message(encode_json(offer)));
   CO_TRY(const std::string response, co_await call.read_message());
   CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
-  link->is_ahead = is_known_to_be_ahead(*copy, *link, replica);
+  if (!replica.checks_lineage) co_return fail(Code::kUnsupported, "its release is too old: upgrade it");
+  link->is_ahead = replica.is_ahead;
   if (link->is_ahead) co_return fail(Code::kConflict, "it has newer data than the primary");
   confirm(*copy, *link, replica.version);
   CO_TRYV(check_delivery(link->delivered, replica));

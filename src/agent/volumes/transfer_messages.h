@@ -27,8 +27,8 @@ struct TransferOffer {
   bool is_live = false;     // The primary has no snapshots, and sends its data directory.
   std::vector<KeptSnapshot> named;
   std::vector<ReplicaProgress> replicas = {};  // See ReplicaTerm::progress_from_primary.
-  DataVersion latest = {};                     // Releases before 0.9.0 leave it unset.
-  bool has_damage = false;                     // The primary has found damage that is not resolved.
+  DataVersion latest = {};
+  bool has_damage = false;  // The primary has found damage that is not resolved.
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {

@@ -2,7 +2,6 @@
 
 #include "access/rights.h"
 #include "access/user_spec.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -29,7 +28,6 @@ Task<Result<>> UserDirectory::catch_up() {
 Task<Result<>> UserDirectory::edit(std::string name, std::function<Result<>(UserDocument&)> change) {
   CO_TRYV(co_await objects_.catch_up());
   co_return co_await objects_.edit_all([&](ObjectEdit& changes) -> Result<> {
-    if (objects_.store()) TRYV(check_managers_support(*objects_.store(), kUsersFeature, kRelease11));
     TRYV(users_.update(objects_.table()));
     const UserDocument& all = users_.users();
     const ApiUser* before = all.find(name);

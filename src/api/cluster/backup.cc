@@ -37,7 +37,7 @@ static Task<Result<>> handle_restore(ApiDeps& deps, Call& call) {
 }
 
 void add_backup_routes(Api& api) {
-  api.route_backup("/swarm/backup", Access::kAdmin, handle_backup);
+  api.route("POST", "/panal/swarm/backup", Access::kAdmin, handle_backup);
   api.route("POST", "/swarm/restore", Access::kAdmin, handle_restore);
 }
 

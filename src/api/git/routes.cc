@@ -6,7 +6,6 @@
 #include "git/commands.h"
 #include "git/report.h"
 #include "monitor/problem_monitor.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -32,8 +31,7 @@ static Task<Result<>> handle_git_status(ApiDeps& deps, Call& call) {
 static Task<Result<>> handle_follow(ApiDeps& deps, Call& call) {
   CO_TRY(GitFollowRequest request, co_await read_body_as<GitFollowRequest>(call));
   CO_TRYV(stacks::check_deployment_timeout(request.options.timeout_seconds));
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRYV(check_managers_support(manager->store(), kGitFeature, kRelease21));
+  CO_TRYV(co_await synced_manager(deps));
   if (const std::string hold = deps.git->describe_hold(); !hold.empty())
     co_return fail(Code::kConflict, "the swarm follows no repository, because " + hold);
   const auto disconnected = call.cancel_on_disconnect();

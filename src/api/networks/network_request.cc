@@ -73,7 +73,7 @@ static Result<> validate_config_network(const NetworkCreateOptions& request) {
 }
 
 // A local network keeps the options that have no effect, for clients that compare them with their files. A
-// swarm network cannot, because a node before release 0.17.0 would then discard all of its options.
+// swarm network stores only the effective ones.
 static void report_ignored_options(NetworkCreateOptions& request) {
   Network& network = request.network;
   const bool is_in_swarm = is_cluster_network(request);

@@ -125,8 +125,6 @@ static Task<Result<>> handle_restore_volume(const Backups& backups, Call& call) 
   co_return co_await call.reply(200, encode_json(item));
 }
 
-// An older daemon would ignore the members that select a group, a destination or a node, so they have a route
-// of their own.
 static Task<Result<>> handle_restore_items(const Backups& backups, Call& call) {
   CO_TRY(const auto selection, co_await read_body_as<BackupSelection>(call));
   const auto restore = selection.name.empty() ? restore_node : restore_volume;

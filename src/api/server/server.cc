@@ -87,19 +87,6 @@ Json Api::describe_routes() const {
   return out;
 }
 
-static Task<Result<>> reject_backup_get(Call& call) {
-  co_return fail(Code::kForbidden,
-                 "the daemon setting allow-backup-get is false, so a backup needs POST /panal" +
-                     call.request().path + ": use a panal client of release 0.9.0 or later");
-}
-
-void Api::route_backup(const std::string& pattern, Permission permission, Handler handler) {
-  route("GET", pattern, permission, [handler](ApiDeps& deps, Call& call) {
-    return deps.system_info.allow_backup_get ? handler(deps, call) : reject_backup_get(call);
-  });
-  route("POST", "/panal" + pattern, permission, std::move(handler));
-}
-
 // Returns the values of the pattern's placeholders, or nullopt if the path does not match.
 static std::optional<std::vector<std::string>> match_path(const std::vector<std::string>& pattern,
                                                           const std::vector<std::string>& path) {

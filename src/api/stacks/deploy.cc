@@ -79,7 +79,6 @@ Task<Result<>> handle_stack_deploy(ApiDeps& deps, Call& call) {
   CO_TRYV(check_deploy_request(stack, request));
   inherit_registry_auth(call.request(), request.steps);
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRYV(check_deployments_supported(manager->store()));
 
   SwarmWriter writer(deps, manager, call.user, api_minor_version(call.request()));
   if (is_dry_run) {

@@ -7,7 +7,6 @@
 #include "api/stacks/deployment_view.h"
 #include "api/stacks/rollback.h"
 #include "api/stacks/turn.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/stacks/rollback.h"
 
 namespace panal::stacks {
@@ -16,7 +15,6 @@ static constexpr size_t kMaxAbortMessageBytes = 1024;
 
 static Task<Result<>> handle_list_deployments(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRYV(check_deployments_supported(manager->store()));
   const JsonArray list = co_await describe_deployments(deps, manager, call.user, call.arg(), /*id=*/"");
   co_return co_await call.reply_json(200, list);
 }
@@ -24,7 +22,6 @@ static Task<Result<>> handle_list_deployments(ApiDeps& deps, Call& call) {
 static Task<Result<>> handle_inspect_deployment(ApiDeps& deps, Call& call) {
   const std::string stack = call.arg(), id = call.arg(1), after = call.request().param("after");
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRYV(check_deployments_supported(manager->store()));
   const auto has_changed = [&] {
     const StackDeployment* deployment = find_stored_deployment(manager->store(), stack, id);
     return !deployment || deployment_version(*deployment, rights_of(deps, call.user)) != after;
@@ -73,8 +70,7 @@ static Task<Result<>> handle_dismiss_deployment(ApiDeps& deps, Call& call) {
 
 // ---- Atomic deployments whose client writes the services
 
-// Authorizes the removal of the listed services, and returns those that the leader is to remove. Returns none
-// while a manager that would ignore them can become the leader.
+// Authorizes the removal of the listed services, and returns those that the leader is to remove.
 static Result<std::vector<std::string>> accept_pruned(SwarmWriter& writer, const std::string& stack,
                                                       const std::vector<std::string>& ids) {
   Command removals;
@@ -86,7 +82,6 @@ static Result<std::vector<std::string>> accept_pruned(SwarmWriter& writer, const
     accepted.push_back(id);
   }
   TRYV(writer.sign(std::move(removals)));
-  if (!check_managers_support(writer.store(), "pruning after a deployment", kRelease12)) accepted.clear();
   return accepted;
 }
 
@@ -113,7 +108,6 @@ static Task<Result<>> handle_atomic_transition(ApiDeps& deps, Call& call) {
     call.object = transition.stack;
   }
   CO_TRYV(co_await writer.propose([&](const Context& context) -> Result<Command> {
-    TRYV(check_history_is_kept(context.store));
     if (const StackDeployment* active = find_active_deployment(context.store, transition.stack);
         active && active->has_plan())
       TRYV(check_stack_is_idle(writer.store(), transition.stack));

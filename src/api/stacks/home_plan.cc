@@ -59,7 +59,6 @@ Result<std::optional<ProjectStart>> make_project_start(const SwarmWriter& writer
                             "or remove it first with \"panal stack rm {}\"",
                             stack, home->hostname, stack));
   if (!request.project) return std::nullopt;
-  TRYV(check_projects_supported(store));
   if (!has_home(request)) return ProjectStart();
 
   const Node* node = store.node(request.project->node_id);

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "store/stack_revisions.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/stacks/home.h"
 
 namespace panal::stacks {
@@ -31,10 +30,6 @@ Result<> check_may_change_home(const SwarmWriter& writer, const ProjectHome& hom
   if (node->state != NodeState::kReady)
     return fail(Code::kInvalid,
                 fmt::format("the project's home, node {}, is down", node->description.hostname));
-  if (is_older(*node, kRelease19))
-    return fail(Code::kUnsupported,
-                fmt::format("{} runs Panal {}, which cannot be a project's home: upgrade it first",
-                            node->description.hostname, node->description.engine_version));
   return {};
 }
 

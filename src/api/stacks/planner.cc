@@ -26,10 +26,7 @@ constexpr size_t kMaxDependencyNameBytes = 255;
 class DeploymentPlanner {
  public:
   DeploymentPlanner(const SwarmWriter& writer, std::string stack, const DeployRequest& request)
-      : trial_(writer.begin_dry_run()),
-        request_(request),
-        stack_(std::move(stack)),
-        are_results_supported_(check_results_supported(actual()).has_value()) {}
+      : trial_(writer.begin_dry_run()), request_(request), stack_(std::move(stack)) {}
 
   Task<void> run() {
     for (const RequestedStep& step : request_.steps) results_.push_back(co_await plan_step(step));
@@ -37,7 +34,7 @@ class DeploymentPlanner {
       if (request_.steps[i].kind == Kind::kSecret && results_[i])
         if (const auto checked = check_routes_accept(string_at(request_.steps[i].spec, {"Name"})); !checked)
           results_[i] = fail(checked.error());
-    const bool prunes_last = request_.is_atomic || (request_.is_awaited && are_results_supported_);
+    const bool prunes_last = request_.is_atomic || request_.is_awaited;
     for (const auto& [index, service] : removals_) {
       const bool goes_first = !prunes_last || is_displaced(actual(), trial_.store(), plan_, service.spec) ||
                               is_displaced_by_home(request_, service.spec);
@@ -81,15 +78,13 @@ class DeploymentPlanner {
   }
 
   Result<PlannedDeployment> finish() {
-    if (are_results_supported_) {
-      plan_.is_awaited = request_.is_awaited;
-      plan_.ignores_ports = request_.ignores_ports;
-      plan_.timeout_seconds = request_.timeout_seconds;
-      for (const std::string& name : std::set(request_.verified.begin(), request_.verified.end())) {
-        if (!rejected_.contains(name) && !find_stack_service(trial_.store(), stack_, name))
-          return fail(Code::kInvalid, "service " + name.substr(0, 64) + " is not in the stack " + stack_);
-        plan_.judged.push_back(name);
-      }
+    plan_.is_awaited = request_.is_awaited;
+    plan_.ignores_ports = request_.ignores_ports;
+    plan_.timeout_seconds = request_.timeout_seconds;
+    for (const std::string& name : std::set(request_.verified.begin(), request_.verified.end())) {
+      if (!rejected_.contains(name) && !find_stack_service(trial_.store(), stack_, name))
+        return fail(Code::kInvalid, "service " + name.substr(0, 64) + " is not in the stack " + stack_);
+      plan_.judged.push_back(name);
     }
     if (has_home(request_)) plan_.home = {request_.project->release, request_.project->steps};
     return PlannedDeployment{std::move(plan_), std::move(results_), std::move(services_)};
@@ -183,8 +178,7 @@ class DeploymentPlanner {
       else
         result["Warnings"].as_array().emplace_back(dependency.describe_failure(checked.error().message));
     }
-    if (are_results_supported_)
-      step.service.dependencies = requested.declared_dependencies.value_or(step.dependencies);
+    step.service.dependencies = requested.declared_dependencies.value_or(step.dependencies);
     plan_.steps.push_back(std::move(step));
     return {};
   }
@@ -192,7 +186,6 @@ class DeploymentPlanner {
   SwarmWriter trial_;
   const DeployRequest& request_;
   const std::string stack_;
-  const bool are_results_supported_;
   DeploymentPlan plan_;
   std::vector<Result<JsonObject>> results_;
   std::set<std::string> services_;

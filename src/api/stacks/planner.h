@@ -26,7 +26,6 @@ struct DeployRequest {
   bool is_atomic = false;
   std::optional<std::string> predecessor;  // the last deployment when the client began to read the stack
   std::string ticket;                      // its place in the queue, if it has one
-  // These four have no effect until check_results_supported() passes.
   bool is_awaited = false;
   bool ignores_ports = false;
   uint64_t timeout_seconds = 0;

@@ -40,7 +40,6 @@ static Task<Result<>> handle_list_projects(ApiDeps& deps, Call& call) {
 
 static Task<Result<>> handle_inspect_project(ApiDeps& deps, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(deps));
-  CO_TRYV(check_projects_supported(manager->store()));
   const StackHistory history = stack_history(manager->store(), call.arg());
   JsonObject out = project_json(manager->store(), history);
   const StackDeployment* last = history.find_deployment(history.last_deployment_id());

@@ -104,14 +104,10 @@ class RollbackWriter {
   RollbackWriter(SwarmWriter& writer, const StackHistory& history, Rollback rollback)
       : writer_(writer), history_(history), stack_(history.meta.id), rollback_(rollback) {}
 
-  // Returns the response. Without `start`, it writes everything in one command.
+  // Returns the response. Without `start`, it is a dry run.
   Task<Result<JsonObject>> run(RollbackOptions options, std::optional<DeploymentStart> start) {
     CO_TRY(JsonObject response, co_await try_rollback());
-    if (options.is_dry_run || !has_changes_) co_return response;
-    if (!start) {
-      CO_TRYV(co_await write_at_once());
-      co_return response;
-    }
+    if (!start || !has_changes_) co_return response;
     CO_TRYV(check_is_unchanged(writer_.store()));
     start->restored_revision = rollback_.revision;
     CO_TRYV(co_await claim_turn(writer_, stack_, *start));
@@ -165,21 +161,11 @@ class RollbackWriter {
           object && !object->labels.contains(kVersionOfLabel))
         content.emplace_back(object->name);
     co_return JsonObject{{"Revision", rollback_.revision},
-                         {"IsDeployment", check_results_supported(writer_.store()).has_value()},
+                         {"IsDeployment", true},
                          {"Services", std::move(services)},
                          {"Content", std::move(content)},
                          {"AtHome", describe_home_changes(history_, history_.latest(), rollback_.revision)},
                          {"Warnings", json_array(warnings)}};
-  }
-
-  Task<Result<>> write_at_once() {
-    CO_TRYV(co_await recreate_networks(writer_));
-    CO_TRYV(co_await writer_.propose([this](const Context& context) -> Result<Command> {
-      TRYV(check_is_unchanged(context.store));
-      TRYV(check_all_namesakes(context.store));
-      return roll_back_stack(context, stack_, rollback_);
-    }));
-    co_return Result<>{};
   }
 
   Task<Result<>> hand_over(std::string id, RollbackOptions options) {
@@ -238,12 +224,7 @@ Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
   CO_TRY(SwarmWriter writer, co_await SwarmWriter::open(deps, call));
   std::optional<DeploymentStart> start;
   if (!options.is_dry_run) {
-    if (check_results_supported(writer.store())) {
-      CO_TRY(start, co_await check_turn(writer, stack, request.param("ticket")));
-    } else if (const StackDeployment* active = find_active_deployment(writer.store(), stack);
-               active && active->has_plan()) {
-      CO_TRYV(check_stack_is_idle(writer.store(), stack));
-    }
+    CO_TRY(start, co_await check_turn(writer, stack, request.param("ticket")));
   }
 
   CO_TRY(const StackHistory history, find_stack_history(writer.store(), stack));
@@ -257,7 +238,6 @@ Task<Result<>> handle_stack_rollback(ApiDeps& deps, Call& call) {
   if (!response)
     co_return fail(wrap(fmt::format("cannot return to revision {}", rollback.revision), response.error()));
 
-  // A client before 0.18.0 judges the services as soon as it has the response.
   if (response->contains("ID") && !request.flag("follow"))
     if (const Result<> written = co_await wait_until_written(deps, call, start->id); !written)
       co_return fail(wrap(fmt::format("the rollback to revision {} is not complete", rollback.revision),

@@ -42,7 +42,7 @@ Task<Result<DeploymentStart>> check_turn(const SwarmWriter& writer, std::string 
                                          std::optional<std::string> after) {
   const Store& store = writer.store();
   if (ticket.empty()) {
-    // A client before 0.18.0 waits only for an active deployment, and otherwise repeats its request at once.
+    // Without a place in the queue, a request lets those that have one begin first.
     const auto is_queue_passed = [&] {
       return find_active_deployment(store, stack) || check_stack_is_idle(store, stack);
     };

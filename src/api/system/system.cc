@@ -309,7 +309,7 @@ void add_system_routes(Api& api) {
   api.route("GET", "/_ping", Access::kShared, handle_ping);
   api.route("GET", "/version", Access::kShared, handle_version);
   api.route("GET", "/info", Access::kShared, handle_info);
-  // Clients of 0.5.0 load the web UI from here.
+  // `panal ui` recognizes a Panal daemon by this route.
   api.route("GET", "/panal/page/{*}", Access::kShared,
             [](ApiDeps&, Call& call) { return send_ui_file(call.http, call.arg()); });
 }

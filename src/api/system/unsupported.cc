@@ -28,6 +28,9 @@ void add_unsupported_routes(Api& api) {
                                      {"POST", "/plugins/{*}/push"},
                                      {"POST", "/plugins/{*}/set"}})
     api.route(method, path, Access::kAdmin, unsupported_handler(kNoManagedPlugins));
+  for (const char* path : {"/swarm/backup", "/volumes/{}/backup"})
+    api.route("GET", path, Access::kAdmin,
+              unsupported_handler("a backup needs POST below /panal: use a client of Panal 0.22.0 or later"));
   // `docker inspect` tries this for any name.
   api.route("GET", "/plugins/{*}/json", Access::kShared, unsupported_handler(kNoManagedPlugins));
   api.route("GET", "/plugins", Access::kShared, [](ApiDeps&, Call& call) { return call.reply(200, "[]"); });

@@ -12,12 +12,11 @@ struct NodeQuery {
   std::vector<std::string> usage;    // the IDs of task containers to sample
   std::vector<std::string> counted;  // the subset whose requests are counted
   bool images = false, volumes = false;
-  // The name of one volume to describe in detail, for the cluster volume routes rather than the web UI. Nodes
-  // before 0.8.0 ignore it.
+  // The name of one volume to describe in detail, for the cluster volume routes rather than the web UI.
   std::string volume = {};
   bool volume_size = false;  // Also measure that volume, which may take longer than a query is allowed to.
-  bool host = false;         // Nodes before 0.13.0 ignore it.
-  // The names of volumes whose labels and options are needed. Nodes before 0.13.0 ignore it.
+  bool host = false;
+  // The names of volumes whose labels and options are needed.
   std::vector<std::string> definitions = {};
 };
 
@@ -37,7 +36,7 @@ struct NodeVolume {
   std::map<std::string, std::string> labels = {};
   // It blocks the removal of a cluster volume. For NodeQuery::definitions, only a running container counts.
   bool has_standalone_container = false;
-  int64_t created = 0;  // in Unix seconds; 0 from nodes before 0.9.0
+  int64_t created = 0;  // in Unix seconds
   std::optional<int64_t> size_bytes = {};
   std::map<std::string, std::string> options =
       {};  // only for NodeQuery::definitions, which also gets `labels`

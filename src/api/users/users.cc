@@ -9,7 +9,6 @@
 #include "io/shares.h"
 #include "io/user_certificates.h"
 #include "model/bind_grant.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -126,8 +125,6 @@ static Task<Result<>> check_new_binds(ApiDeps& deps, ApiUser user, std::set<std:
     if (gives_control)
       co_return fail(Code::kInvalid,
                      "invalid --bind \"" + text + "\": it would give the user control of the host");
-    if (const ManagerPtr manager = deps.swarm.manager(); manager && grant.access == PathAccess::kRead)
-      CO_TRYV(check_managers_support(manager->store(), "read-only grants", kRelease12));
   }
   co_return Result<>{};
 }

@@ -228,8 +228,8 @@ void add_volume_data_routes(Api& api) {
             bind(handle_create_snapshot, kSnapshotGroup));
   api.route("DELETE", "/volumes/{}/group-snapshots/{}", Access::kAdmin,
             bind(handle_remove_snapshot, kRemoveGroupSnapshot));
-  api.route_backup("/volumes/{}/backup", {Access::kControl, Subject::kVolume},
-                   bind(handle_volume_backup, kBackup));
+  api.route("POST", "/panal/volumes/{}/backup", {Access::kControl, Subject::kVolume},
+            bind(handle_volume_backup, kBackup));
   api.route("GET", "/volumes/{}/backups", Access::kAdmin, bind(handle_list_backups, kListBackups));
   api.route("POST", "/volumes/{}/restore", {Access::kControl, Subject::kVolume},
             bind(handle_volume_restore, kRestoreBackup));

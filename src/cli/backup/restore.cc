@@ -143,7 +143,6 @@ Result<int> restore_backup(Session& session) {
     return restore_project(session);
   }
   TRYV(check_restore_flags(args));
-  TRYV(check_daemon_knows(session, {"group", "test", "surviving", "to-node"}));
   TRY(BackupSelection selection, selection_from(session));
   if (args.has("volume") || args.has("node")) return restore_part(session, std::move(selection));
   if (args.positional.empty()) return follow_restore(api);

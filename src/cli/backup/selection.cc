@@ -10,7 +10,6 @@
 #include "cli/terminal/terminal.h"
 #include "client/backups.h"
 #include "client/system.h"
-#include "model/release.h"
 
 namespace panal::cli {
 
@@ -90,19 +89,6 @@ Result<BackupSelection> selection_from(const Session& session) {
   TRY(BackupSelection selection, parse_backup_time(session.args));
   TRY(selection.location, location_from(session));
   return selection;
-}
-
-Result<> check_daemon_knows(const Session& session, std::initializer_list<const char*> flags) {
-  for (const char* flag : flags) {
-    if (!session.args.has(flag)) continue;
-    TRY(const Json version, session.client.system().version());
-    for (const Json& component : array_at(version, {"Components"}))
-      if (string_at(component, {"Name"}) == "Panal" &&
-          parse_release(string_at(component, {"Version"})) < kRelease15)
-        return fail(Code::kUnsupported,
-                    fmt::format("--{} needs Panal 0.15.0 or later: upgrade the daemon", flag));
-  }
-  return {};
 }
 
 }  // namespace panal::cli

@@ -14,7 +14,5 @@ Result<BackupLocation> location_from(const Session& session);
 Result<BackupSelection> selection_from(const Session& session);
 // Fails with `advice` if the argument is a plain word, such as a backup's ID.
 Result<> check_target_argument(const Args& args, std::string_view advice);
-// A daemon before 0.15.0 would ignore these flags.
-Result<> check_daemon_knows(const Session& session, std::initializer_list<const char*> flags);
 
 }  // namespace panal::cli

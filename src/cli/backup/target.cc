@@ -35,15 +35,6 @@ static void print_setup_result(const BackupSetupResult& result) {
   print_escaped_line(result.key);
 }
 
-// An older daemon ignores the members that it does not know.
-static Result<> check_coverage_was_stored(const client::BackupApi& api, const BackupSetup& setup) {
-  if (!setup.includes_all && setup.included.empty()) return {};
-  TRY(const BackupStatus status, api.status());
-  if (status.coverage.needs_all_mounts_release()) return {};
-  return fail(Code::kUnsupported,
-              "--all-mounts and --include need Panal 0.20.0 or later: upgrade the daemon");
-}
-
 // The target is already set, so an interrupted question loses nothing.
 static Result<> offer_mounts(const client::BackupApi& api, const std::vector<BackupMount>& mounts) {
   BackupSetup setup;
@@ -70,7 +61,6 @@ Result<int> set_backup_target(Session& session) {
   if (args.has("all-mounts") && !args.get_bool("all-mounts"))
     return fail(Code::kInvalid, "--all-mounts cannot be false: use --bind-mounts labeled");
   TRY(BackupLocation location, location_without_key(args));
-  TRYV(check_daemon_knows(session, {"bind-mounts", "consistency", "key-file"}));
   if (args.has("key-file")) {
     TRY(location.key, read_secret_file(args.get("key-file")));
   }
@@ -89,7 +79,6 @@ Result<int> set_backup_target(Session& session) {
       .lists_mounts = !args.positional.empty() || args.has("all-mounts") || !changes_other_settings};
   TRY(const BackupSetupResult result, api.set_target(setup));
   print_setup_result(result);
-  TRYV(check_coverage_was_stored(api, setup));
   if (::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO)) TRYV(offer_mounts(api, result.mounts));
   return 0;
 }

@@ -100,11 +100,8 @@ class ProjectDeployer {
 
   // An unattended deployment would lose the warning about such a file.
   Result<> confirm_kept_files() const {
-    if (!preparation_.kept_files)
-      return fail(Code::kUnsupported,
-                  node_name_ + " needs Panal 0.21.0 or later to be the home of a followed project");
     std::vector<std::string> paths;
-    std::ranges::copy_if(*preparation_.kept_files, std::back_inserter(paths),
+    std::ranges::copy_if(preparation_.kept_files, std::back_inserter(paths),
                          project_.followed->is_changed_file);
     for (const std::string& path : project_.followed->removed_files)
       if (project_.checkout->has_loaded(path)) paths.push_back(path);
@@ -117,8 +114,7 @@ class ProjectDeployer {
 
   Result<> find_swarm() {
     Result<client::ProjectInfo> info = api_.inspect();
-    if (!info && info.error().is(client::kUnknownRoute))
-      return fail(Code::kUnsupported, "panal deploy needs a daemon of Panal 0.19.0 or later");
+    if (!info && info.error().is(client::kUnknownRoute)) return fail(info.error());
     TRY(local_, ctx_.client.swarm().local_node());
     if (local_.state == "inactive" && project_.is_dry_run && project_.node.empty()) return {};
     if (local_.state == "inactive" && project_.node.empty()) {
@@ -261,8 +257,6 @@ class ProjectDeployer {
     if (!prepared && string_at(ctx_.client.get("/panal/whoami").value_or(nullptr), {"Role"}) == "deploy")
       return fail(Code::kForbidden,
                   "containers on a node need an admin: add --swarm to deploy only swarm services");
-    if (!prepared && prepared.error().is(client::kUnknownRoute))
-      return fail(Code::kUnsupported, node_name_ + " needs Panal 0.19.0 or later to be a project's home");
     TRYV(std::move(prepared));
 
     for (const home::StrandedContainer& container : preparation_.stranded)
@@ -353,7 +347,7 @@ class ProjectDeployer {
       TRY(const auto warnings, api_.remove_home());
       for (const std::string& warning : warnings) options_.warn(warning);
     } else {
-      TRYV(prepare_again(turn.predecessor().value_or("")));
+      TRYV(prepare_again(turn.predecessor()));
     }
     compose::DeployOptions options = options_;
     options.project = make_project_json();
@@ -363,10 +357,10 @@ class ProjectDeployer {
       return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
     if (project_.followed) TRYV(project_.followed->before_sending(turn.ticket()));
     const std::string ticket = turn.ticket();
-    TRY(const auto outcome, compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
-    if (outcome) report_.deployment = ticket;
-    return outcome ? Result<int>(outcome->exit_code)
-                   : fail(Code::kConflict, "another deployment has come first");
+    TRY(const compose::Outcome outcome,
+        compose::deploy_through_leader(ctx_.client, name_, turn, made, options));
+    report_.deployment = ticket;
+    return outcome.exit_code;
   }
 
   const compose::Context& ctx_;

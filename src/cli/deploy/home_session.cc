@@ -60,8 +60,6 @@ Result<home::Preparation> HomeSession::prepare() {
     if (copy_) request_.upload = copy_->upload();
     TRY(const Json response, call_home(ctx_, node_id_, "prepare", encode_json(request_)));
     TRY(home::Preparation preparation, from_json<home::Preparation>(response));
-    if (request_.edit && preparation.needs_upload)
-      return fail(Code::kUnsupported, "the project's node needs Panal 0.22.0 or later for an edit");
     if (request_.edit && !preparation.needed_files.empty())
       return fail(Code::kNotFound, "the node has lost its copy of " + join(preparation.needed_files, ", "));
     if (preparation.needs_upload) {

@@ -9,10 +9,8 @@ namespace panal::cli {
 
 Result<Json> request_history(const client::Client& client, const std::string& method,
                              const client::Query& query) {
-  const Result<std::string> response = client.call(method, query.target());
-  if (response) return parse_json(*response);
-  if (!response.error().is(client::kUnknownRoute)) return fail(response.error());
-  return fail(Code::kUnsupported, "this daemon keeps no history: it needs Panal 0.22.0 or later");
+  TRY(const std::string response, client.call(method, query.target()));
+  return parse_json(response);
 }
 
 static Result<std::optional<WallTime>> parse_history_time(const Args& args, const std::string& flag) {

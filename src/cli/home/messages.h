@@ -56,7 +56,6 @@ struct PrepareRequest {
   std::optional<ProjectEdit> edit = {};
   std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
 
-  // A leader of 0.21.0 sets only the second.
   bool comes_from_url() const { return is_checkout || is_followed; }
 };
 
@@ -102,8 +101,8 @@ struct Preparation {
   std::vector<ContainerChange> changes = {};
   std::vector<StrandedContainer> stranded = {};  // outside the project
   std::vector<std::string> file_changes = {}, warnings = {};
-  // The sender's paths of the files for which the node keeps a version of its own. Unset before 0.21.0.
-  std::optional<std::vector<std::string>> kept_files = {};
+  // The sender's paths of the files for which the node keeps a version of its own.
+  std::vector<std::string> kept_files = {};
   bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
 };
 

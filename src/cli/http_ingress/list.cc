@@ -27,8 +27,8 @@ JsonObject route_row(const RouteReport& route) {
           {"Tasks", std::to_string(route.tasks)}};
 }
 
-// Prints the first of the daemon's problems that concern the ingress, with their fixes. A daemon before
-// release 0.9.0 has only the errors of the proxies.
+// Prints the first of the daemon's problems that concern the ingress, with their fixes. Without that list, it
+// prints the errors of the proxies.
 void print_ingress_problems(const Session& session, const IngressReport& report) {
   constexpr size_t kMaxProblems = 10;
   const auto list = client::fetch_problems(session.client, client::Probing::kNone);

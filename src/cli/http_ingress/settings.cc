@@ -43,12 +43,6 @@ constexpr Flag kTrustFlags[] = {
      "Show or set the load balancers that must send a PROXY protocol header instead"},
 };
 
-// An older daemon ignores the fields of an update that it does not know.
-std::unexpected<Error> ignored_setting(const std::string& feature, const char* release = "0.9.0") {
-  return fail(Code::kUnsupported,
-              "the daemon does not support " + feature + ": upgrade it to Panal " + release);
-}
-
 Result<std::map<std::string, std::string>> read_dns_credentials(const std::string& path) {
   const auto text = path == "-" ? read_all(STDIN_FILENO, kMaxDnsCredentialsBytes)
                                 : read_file(path, kMaxDnsCredentialsBytes);
@@ -110,11 +104,6 @@ Result<int> configure_acme(Session& session) {
   if (update) {
     TRY(const UpdatedIngressSettings updated, api.update_and_test({.acme = update}));
     settings = updated;
-    if (update->eab_hmac_key && settings.acme.eab_key_id.empty())
-      return ignored_setting("external account binding");
-    const bool is_test = update->dns_credentials || !update->dns_test_domains.empty();
-    if ((is_test || !update->dns_provider.value_or("").empty()) && settings.acme.dns_provider.empty())
-      return ignored_setting("DNS providers", "0.15.0");
     for (const std::string& warning : updated.warnings) print_error("WARNING: " + warning);
     if (updated.is_dns_verified)
       print_escaped_line("The DNS provider has created and removed a test record.");
@@ -152,7 +141,6 @@ Result<int> configure_trust(Session& session) {
   const client::IngressSettingsApi api(session.client);
   TRY(const IngressSettings settings, session.args.positional.empty() ? api.get() : api.update(update));
   const auto& current = is_proxy_protocol ? settings.proxy_protocol_ranges : settings.trusted_ranges;
-  if (current.empty() && !ranges.empty()) return ignored_setting("the PROXY protocol");
   print_escaped_line(current.empty() ? "none" : join(current, "\n"));
   return 0;
 }
@@ -164,7 +152,6 @@ Result<int> configure_access_log(Session& session) {
   const bool turns_on = !words.empty() && words[0] == "on";
   const client::IngressSettingsApi api(session.client);
   TRY(const IngressSettings settings, words.empty() ? api.get() : api.update({.access_log = turns_on}));
-  if (turns_on && !settings.access_log) return ignored_setting("the access log");
   print_escaped_line(settings.access_log ? "on" : "off");
   return 0;
 }

@@ -296,8 +296,6 @@ Result<> store_traefik_import(const Session& session, const TraefikImport& impor
                                          "certificatesresolvers, and run `panal ingress acme` afterwards.");
   if (!stored) return fail(stored.error());
   for (const std::string& warning : stored->warnings) print_error("WARNING: " + warning);
-  if (sets_provider && !stored->acme.uses_dns())
-    print_error("WARNING: the daemon is older than 0.15.0, so it ignores Traefik's DNS provider.");
   return {};
 }
 
@@ -325,10 +323,10 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
     return fail(Code::kUnavailable, "this node is not a swarm manager: run the command on a manager");
   TraefikFinder finder(session.client);
   TRY(TraefikImport imported, read_traefik(session, finder, current));
-  // The request fails before release 0.15.0, which has no such address.
-  if (node.is_manager)
-    imported.deployment.spans_nodes |=
-        !client::fetch_floating_address(session.client).value_or(AddressReport{}).address.empty();
+  if (node.is_manager) {
+    TRY(const AddressReport floating, client::fetch_floating_address(session.client));
+    imported.deployment.spans_nodes |= !floating.address.empty();
+  }
   const TraefikOptions baseline = !imported.running_options.empty() ? imported.running_options
                                   : current.traefik_options.empty() ? stored_traefik_options(imported.options)
                                                                     : current.traefik_options;
@@ -344,20 +342,15 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
   if (update.acme) settings.acme = acme_after_switch(current.acme, *update.acme);
   settings.trusted_ranges = update.trusted_ranges.value_or(current.trusted_ranges);
   settings.proxy_protocol_ranges = update.proxy_protocol_ranges.value_or(current.proxy_protocol_ranges);
-  auto sites = compare_sites(finder, std::move(settings), baseline, imported);
-  // A daemon before release 0.9.0 has only the switch.
-  const bool is_older_daemon = !sites && sites.error().code == Code::kNotFound;
-  if (is_older_daemon && session.args.get_bool("dry-run"))
-    return fail(Code::kUnsupported, "a dry run needs a daemon of Panal 0.9.0 or later");
-  if (!sites && !is_older_daemon) return fail(sites.error());
-  if (sites && update.acme) plan_dns_test(sites->acme_domains, *update.acme, imported);
+  TRY(const auto sites, compare_sites(finder, std::move(settings), baseline, imported));
+  if (update.acme) plan_dns_test(sites.acme_domains, *update.acme, imported);
 
   if (session.args.get_bool("dry-run")) {
     const ListSpec list_spec{
         .go_type = "*ingress.siteContext",
         .columns = {{"SITE", "Site"}, {"SERVICE", "Service"}, {"STATUS", "Status"}, {"DETAILS", "Details"}},
         .extra_columns = {{"LABEL", "Label"}, {"RESULT", "Result"}, {"REASON", "Reason"}}};
-    TRYV(print_list(session, list_spec, sites->rows));
+    TRYV(print_list(session, list_spec, sites.rows));
   } else if (imported.removes_protection && !imported.running_options.empty() && turns_on) {
     return fail(Code::kConflict,
                 "the running Traefik protects a site that the stored configuration would open, so nothing "
@@ -368,19 +361,14 @@ Result<int> switch_to_ingress(Session& session, const IngressSettings& current, 
         Code::kConflict,
         "nothing has changed: " + imported.running_error +
             "\nCorrect that, or remove Traefik to use the stored configuration, and run the command again.");
-  } else if (is_older_daemon) {
-    TRYV(client::IngressSettingsApi(session.client)
-             .update({.traefik_labels = turns_on || current.traefik_labels}));
-    imported.notes = {
-        "The daemon is older than 0.9.0, so it ignores Traefik's configuration and certificates."};
   } else {
     if (turns_on) update.traefik_labels = true;
     TRYV(store_traefik_import(session, imported, std::move(update)));
-    for (const std::string& warning : sites->warnings) print_error("WARNING: " + warning);
+    for (const std::string& warning : sites.warnings) print_error("WARNING: " + warning);
   }
   if (!session.args.get_bool("dry-run")) std::puts(turns_on || current.traefik_labels ? "on" : "off");
   std::fflush(stdout);
-  print_setup_report(imported, sites ? sites->checklist : std::vector<ChecklistItem>{});
+  print_setup_report(imported, sites.checklist);
   return 0;
 }
 

@@ -9,7 +9,6 @@
 #include "client/floating_address.h"
 #include "client/swarm.h"
 #include "client/system.h"
-#include "model/release.h"
 #include "model/traefik_entry_points.h"
 #include "model/traefik_label_syntax.h"
 #include "model/traefik_templates.h"
@@ -82,34 +81,25 @@ void drop_unnamed_listeners(std::span<const TraefikWorkload> workloads, TraefikO
 
 namespace {
 
-constexpr const char* kOlderNodeObstacle = "it needs Panal 0.16.0 or later on each node";
-
 struct ListenerLimits {
-  bool has_older_node = false, has_other_addresses = false, has_panal_routes = false;
+  bool has_other_addresses = false, has_panal_routes = false;
 };
 
 Result<ListenerLimits> read_listener_limits(const TraefikFinder& finder) {
   ListenerLimits limits;
   for (const TraefikWorkload& workload : finder.workloads())
     limits.has_panal_routes |= !traefik_options_below(workload.labels, "panal.ingress").empty();
-  TRY(const Json version, finder.client().system().version());
-  for (const Json& component : array_at(version, {"Components"}))
-    if (string_at(component, {"Name"}) == "Panal")
-      limits.has_older_node = parse_release(string_at(component, {"Version"})) < kRelease16;
   TRY(const client::LocalNodeInfo local, finder.client().swarm().local_node());
-  if (limits.has_older_node || !local.is_manager) return limits;
+  if (!local.is_manager) return limits;
   TRY(const AddressReport floating, client::fetch_floating_address(finder.client()));
   TRY(const auto nodes, finder.client().nodes().list());
   limits.has_other_addresses = nodes.size() > 1 || !floating.address.empty();
-  for (const auto& node : nodes)
-    limits.has_older_node |= !node.engine_version.empty() && parse_release(node.engine_version) < kRelease16;
   return limits;
 }
 
 // Returns null if the ingress can listen at the addresses.
 const char* find_listener_obstacle(const ListenerLimits& limits, const TraefikOptions& options,
                                    const std::string& name, std::span<const std::string> addresses) {
-  if (limits.has_older_node) return kOlderNodeObstacle;
   const bool is_web = std::ranges::any_of(addresses, has_web_port);
   if (!is_web && !traefik_options_below(options, "entrypoints." + name + ".proxyprotocol.").empty())
     return "the ingress accepts the PROXY protocol only on ports 80 and 443";
@@ -137,16 +127,6 @@ void keep_both_ip_versions(const TraefikOptions& stored, const std::string& name
       "WARNING: the entry point {} stays on both IP versions, although Traefik has only one.", name));
 }
 
-// Keeps the switch from opening a site that only import:version closes.
-void report_dropped_workloads(const TraefikFinder& finder, TraefikImport& imported) {
-  for (const TraefikWorkload& workload : finder.workloads())
-    if (const auto syntax = check_traefik_label_syntax(workload.labels);
-        !syntax && parse_bool(traefik_option(workload.labels, "traefik.enable")).value_or(true))
-      imported.set_running_error(
-          fmt::format("a node before 0.16.0 may serve {}, although {}, or upgrade all nodes", workload.name,
-                      syntax.error().message));
-}
-
 }  // namespace
 
 Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions& stored,
@@ -167,12 +147,6 @@ Result<> drop_unusable_options(const TraefikFinder& finder, const TraefikOptions
         drop(listener_option(name), find_listener_obstacle(limits, imported.all_options(), name, addresses)));
     keep_both_ip_versions(stored, name, imported);
   }
-  if (!limits.has_older_node) return {};
-  if (facts.has_version2 && !read_traefik_facts(stored).has_version2)
-    report_dropped_workloads(finder, imported);
-  // An older daemon would store these, and its upgrade would then open routers.
-  for (const char* key : {kTraefikEngineOption, kImportVersionOption})
-    if (imported.options.contains(key)) TRYV(drop(key, kOlderNodeObstacle));
   return {};
 }
 

@@ -58,8 +58,7 @@ static Result<> verify_rollback(const Links& links, Duration timeout) {
   std::string faults;
   for (const auto& link : links) {
     const Duration remaining = deadline - std::chrono::steady_clock::now();
-    if (link->can_verify_rollback)
-      faults += list_faults(*link, link->call(Step::kVerifyRollback, {{"Timeout", remaining.count()}}));
+    faults += list_faults(*link, link->call(Step::kVerifyRollback, {{"Timeout", remaining.count()}}));
   }
   if (faults.empty()) return {};
   return fail(Code::kUnavailable, "Docker has taken over, but:" + faults +
@@ -101,10 +100,10 @@ Result<> roll_back(const Links& links, Duration timeout) {
                   "see the result.");
 }
 
-static Json data_locations_of(const NodeLink& link, const Json& result) {
+static Result<Json> data_locations_of(const NodeLink& link, const Json& result) {
   // The result is null if the node has no journal.
   if (result.is_null() || find_at(result, {"DataLocations"})) return object_at(result, {"DataLocations"});
-  return JsonObject{{"Hostname", link.name}, {"IsUnchecked", true}};
+  return fail(Code::kUnsupported, link.name + " runs a release of Panal before 0.22.0: upgrade it");
 }
 
 // Fails if the rollback cannot work, or would revert changes without --force. Returns whether Docker is known
@@ -134,7 +133,8 @@ static Result<bool> check_rollback(const Session& session, const Json& status, c
     if (links[i]->is_finished)
       obstacles.push_back(
           prefix + "it has deleted Docker's data, so the swarm has no way back: run 'panal migrate finish'");
-    locations.push_back(data_locations_of(*links[i], results[i]));
+    TRY(Json location, data_locations_of(*links[i], results[i]));
+    locations.push_back(std::move(location));
   }
   const int64_t managers = int_at(status, {"ManagerCount"}),
                 reached = std::ranges::count(links, true, &NodeLink::is_manager);

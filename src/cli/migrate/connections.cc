@@ -66,7 +66,6 @@ Result<std::vector<std::string>> connect_to_migrated_nodes(const Session& sessio
     }
     link->is_manager = bool_at(*own_status, {"IsManager"});
     link->is_finished = state_of(*own_status) == MigrationState::kFinished;
-    link->can_verify_rollback = bool_at(*own_status, {"CanVerifyRollback"});
     links.push_back(std::move(link));
   }
   return errors;

@@ -122,13 +122,10 @@ class ProjectParts {
   Result<JsonObject> operate_on_node(ProjectAction action) const {
     if (target_.is_deployed() && target_.node_id.empty())
       return fail(Code::kNotFound, "the project's home is no longer in the swarm");
-    const Result<Json> response =
+    TRY(const Json response,
         deploy::call_home(ctx_, target_.node_id, "operate",
-                          encode_json(home::OperationRequest{action, target_.name, release_}));
-    if (!response && response.error().is(client::kUnknownRoute))
-      return fail(Code::kUnsupported, "the project's node needs Panal 0.22.0 or later");
-    TRYV(response);
-    return object_at(*response, {});
+                          encode_json(home::OperationRequest{action, target_.name, release_})));
+    return object_at(response, {});
   }
 
   const compose::Context& ctx_;

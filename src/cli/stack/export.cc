@@ -33,9 +33,8 @@ static Result<compose::DeployedStack> read_deployed_stack(const client::Client& 
 
   const client::StackApi api(client, name);
   const auto history = api.history();
-  // Docker and the first releases keep no revisions.
-  if (!history && history.error().code != Code::kUnsupported && !client::is_refusal(history.error()))
-    return fail(history.error());
+  // Docker keeps no revisions.
+  if (!history && !client::is_refusal(history.error())) return fail(history.error());
   if (history && !history->revisions.empty()) {
     TRY(stack.dependencies, api.dependencies(std::to_string(history->revisions.back().number)));
   }

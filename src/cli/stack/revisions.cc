@@ -120,9 +120,8 @@ static void print_rollback(const std::string& stack, const std::vector<NetworkUs
     print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack, verb, rollback.revision));
     print_plan(plan);
     print_escaped_line(
-        fmt::format("A rollback runs no job{} and does not touch volume data, which keeps what the later "
-                    "revisions have written.",
-                    rollback.is_deployment ? " or one-time command," : ""));
+        "A rollback runs no job or one-time command, and does not touch volume data, which keeps what the "
+        "later revisions have written.");
     std::fflush(stdout);
     for (const std::string& warning : rollback.warnings)
       print_stack_warning(escape_control_characters(warning));

@@ -134,8 +134,8 @@ void warn_about_battery(const Session& session, const client::NodeInfo& node) {
   if (json && bool_at(*json, {"Description", "HasBattery"})) print_error(battery_warning(node.hostname));
 }
 
-// `action` is "Drain" or "Remove". Docker and releases before 0.13.0 have no such warnings, and a failed
-// request must not prevent the action.
+// `action` is "Drain" or "Remove". Docker has no such warnings, and a failed request must not prevent the
+// action.
 std::vector<std::string> find_volume_warnings(const Session& session, const std::string& node,
                                               std::string_view action) {
   const auto response = session.client.nodes().volume_warnings(node);

@@ -68,12 +68,6 @@ Problem connection_problem(const Session& session, const Error& error) {
 // Describes a daemon that responds but has no /panal/doctor route.
 Problem foreign_daemon_problem(Session& session) {
   const std::string& host = session.client.address().host;
-  const auto version = session.client.system().version();
-  if (version && string_at(*version, {"Platform", "Name"}).starts_with("Panal"))
-    return {ProblemKind::kUpgrade,
-            "The daemon at " + host + " runs an older release of Panal, which has no checks.",
-            "Upgrade Panal on that host, and restart the daemon.",
-            {is_local(session) ? choose_host_tools(exists).restart_daemon : ""}};
   return {ProblemKind::kDaemon,
           "The daemon at " + host + " is not Panal.",
           "Start Panal's daemon and select it.",
@@ -114,8 +108,7 @@ Result<DoctorReport> diagnose(Session& session, const Result<>& reachable) {
   return report;
 }
 
-// Fills in what a daemon of this release would have, for the problems that the client or an older daemon
-// found.
+// Fills in what a daemon would have, for the problems that the client has found.
 void complete_problems(DoctorReport& report) {
   for (Problem& problem : report.problems) {
     if (problem.since != WallTime{}) continue;

@@ -31,10 +31,6 @@ Result<StatusReport> fetch_status_or_problems(Session& session) {
 
   StatusReport status;
   TRY(status.report, fetch_doctor_report(session, reachable));
-  if (reachable)
-    status.report.notes.emplace_back(
-        "Only a daemon of Panal 0.13.0 or later reports its status. `panal top` shows what runs on this "
-        "one.");
   return status;
 }
 

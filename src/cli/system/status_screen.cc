@@ -332,11 +332,9 @@ std::string render_status(const StatusReport& status, size_t columns) {
   if (status.is_this_node_only)
     out += "Only this node was checked. Run `panal status` on a manager to see the swarm.\n";
   if (const auto silent = list_silent_status_nodes(status); !silent.empty())
-    out += wrap_status_text(
-        "Usage, containers and ports are not checked on nodes that run a release before 0.13.0 or do not "
-        "respond: " +
-            join(silent, ", ") + ".",
-        columns);
+    out += wrap_status_text("Usage, containers and ports are not checked on nodes that do not respond: " +
+                                join(silent, ", ") + ".",
+                            columns);
   std::string end =
       render_status_protection(status, columns) + render_status_problems(status.report, columns);
   if (status.nodes.empty())

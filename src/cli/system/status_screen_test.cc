@@ -76,7 +76,7 @@ TEST_CASE("status screen: it names the nodes that were not checked") {
   status.nodes[1].usage.reset();
   const auto lines = split(render_status(status, 200), '\n');
   CHECK(lines.at(0) == "No problems found, but 1 node could not be checked fully.");
-  CHECK(lines.at(1).ends_with("before 0.13.0 or do not respond: node1."));
+  CHECK(lines.at(1).ends_with("nodes that do not respond: node1."));
 }
 
 TEST_CASE("status screen: a long message goes below its row") {

@@ -26,8 +26,8 @@ using client::NodeInfo;
 using client::ServiceInfo;
 using client::TaskInfo;
 
-// What GET /panal/status adds to the tables. Docker and releases before 0.13.0 lack that route, and a user
-// may lack the right to it. The tables then have no columns for it.
+// What GET /panal/status adds to the tables. Docker lacks that route, and a user may lack the right to it.
+// The tables then have no columns for it.
 class TopStatus {
  public:
   explicit TopStatus(const client::Client& daemon)
@@ -188,27 +188,14 @@ class SwarmViewBuilder {
   TopSection not_running_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
 };
 
-// Adds a section with the daemon's list of problems, unless it is empty. A daemon before release 0.9.0 lists
-// only the problems of the paths between nodes.
-void add_problems(const client::Client& daemon, const TopStatus& status, TopView& view) {
-  // The client reports a denial as kInvalid. The other routes need the same right, and the audit log would
-  // record each attempt.
-  if (!status.report() && status.report().error().code == Code::kInvalid &&
-      client::is_daemon_response(status.report().error()))
-    return;
-  const Result<DoctorReport> report = status.report()
-                                          ? Result<DoctorReport>(status.report()->report)
-                                          : client::fetch_problems(daemon, client::Probing::kKeepCurrent);
+// Adds a section with the daemon's list of problems, unless it is empty.
+void add_problems(const TopStatus& status, TopView& view) {
+  if (!status.report()) return;
   TopSection section{.title = "PROBLEM", .headings = {"NODE", "SINCE", "MESSAGE"}, .has_usage = false};
-  if (report) {
-    for (const Problem& problem : report->problems)
-      section.rows.push_back(
-          {problem_line(problem.kind.check()),
-           {problem_line(problem.node), format_time_since(problem.since), problem_line(problem.message)}});
-  } else if (const auto paths = client::PathApi(daemon).summary()) {
-    for (const PathProblem& problem : paths->problems)
-      section.rows.push_back({"ports", {problem.receiver, "", problem.message}});
-  }
+  for (const Problem& problem : status.report()->report.problems)
+    section.rows.push_back(
+        {problem_line(problem.kind.check()),
+         {problem_line(problem.node), format_time_since(problem.since), problem_line(problem.message)}});
   if (!section.rows.empty()) view.sections.push_back(std::move(section));
 }
 
@@ -226,7 +213,7 @@ Result<TopView> collect_swarm_view(const client::Client& daemon, const std::stri
     if (container.node_id == node_id) containers.push_back(container.id);
   sampler.sample(containers);
   TopView view = SwarmViewBuilder(swarm, status, sampler).build();
-  add_problems(daemon, status, view);
+  add_problems(status, view);
   return view;
 }
 
@@ -312,7 +299,7 @@ Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler
           ? " is a worker; run this command on a manager to see the whole swarm"
           : ": " + format_count(containers.rows.size(), "container") + " (this node " + membership + ")";
   TopView view{.summary = node.hostname + summary, .sections = {containers}};
-  add_problems(daemon, status, view);
+  add_problems(status, view);
   return view;
 }
 

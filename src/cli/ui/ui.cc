@@ -22,6 +22,7 @@
 #include "cli/ui/server.h"
 #include "cli/ui/viewer/server.h"
 #include "client/config.h"
+#include "client/daemon_release.h"
 
 namespace panal::cli {
 
@@ -130,15 +131,8 @@ void print_status(const std::string& line) {
   std::fflush(stdout);
 }
 
-// Checks that the daemon is reachable and supports the web UI. A daemon that serves /panal/page/index.html
-// also has the other routes that the web UI needs.
-Result<> check_daemon(const client::Client& daemon) {
-  const auto index = daemon.call("GET", "/panal/page/index.html");
-  if (index) return {};
-  if (index.error().code != Code::kNotFound) return std::unexpected(index.error());
-  return fail(Code::kUnsupported, "the daemon at " + daemon.address().host +
-                                      " does not support the web UI, which requires Panal 0.5.0 or later");
-}
+// Checks that the daemon is reachable, and is Panal.
+Result<> check_daemon(const client::Client& daemon) { return client::require_panal(daemon, "the web UI"); }
 
 // Checks the session's daemon. If the user selected none and the default one is not running, it switches the
 // session to a daemon of the lab, which is the test cluster that `panal lab up` creates on this machine.

@@ -20,11 +20,6 @@ namespace panal::cli {
 
 namespace {
 
-Result<Json> require_users(Result<Json> response) {
-  if (response || !response.error().is(client::kUnknownRoute)) return response;
-  return fail(Code::kUnsupported, "the daemon has no users: that requires Panal 0.11.0 or later");
-}
-
 std::string user_path(const std::string& name) { return "/panal/users/" + url_encode(name); }
 
 // ---- Contexts
@@ -132,7 +127,7 @@ Result<int> create_user(Session& session) {
   if (!args.has("output")) {
     if (args.has("name") || args.has("expires"))
       return fail(Code::kInvalid, "--name and --expires apply to a certificate, which needs --output");
-    TRYV(require_users(session.client.post("/panal/users/create", request)));
+    TRYV(session.client.post("/panal/users/create", request));
     print_error(
         fmt::format("The user has no certificate. For SSH, start its line in authorized_keys with:\n"
                     "  restrict,command=\"panal system dial-stdio --user {0}\"\n"
@@ -145,7 +140,7 @@ Result<int> create_user(Session& session) {
     request["Certificate"] = true;
     TRYV(add_certificate_flags(args, request));
     TRY(ContextFile file, ContextFile::create(args.get("output")));
-    TRY(const Json response, require_users(session.client.post("/panal/users/create", request)));
+    TRY(const Json response, session.client.post("/panal/users/create", request));
     TRYV(file.write(user.name, response, args.get_list("name")));
   }
   warn_about_binds(args.get_list("bind"));
@@ -158,8 +153,7 @@ Result<int> renew_user(Session& session) {
   JsonObject request;
   TRYV(add_certificate_flags(args, request));
   TRY(ContextFile file, ContextFile::create(args.get("output")));
-  TRY(const Json response,
-      require_users(session.client.post(user_path(args.positional[0]) + "/renew", request)));
+  TRY(const Json response, session.client.post(user_path(args.positional[0]) + "/renew", request));
   TRYV(file.write(args.positional[0], response, strings_at(response, {"ServerNames"})));
   print_error("Any earlier context of this user no longer works. Remove it first: docker context rm -f NAME");
   return 0;
@@ -167,7 +161,7 @@ Result<int> renew_user(Session& session) {
 
 Result<int> update_user(Session& session) {
   const Args& args = session.args;
-  TRY(const Json current, require_users(session.client.get(user_path(args.positional[0]))));
+  TRY(const Json current, session.client.get(user_path(args.positional[0])));
   TRY(ApiUser user, from_json<ApiUser>(current));
   if (args.has("role")) TRYV(parse_role(args, user.role));
   for (const GrantKind& kind : kGrantKinds) {
@@ -189,7 +183,7 @@ Result<int> update_user(Session& session) {
 }
 
 Result<int> list_users(Session& session) {
-  TRY(const Json users, require_users(session.client.get("/panal/users")));
+  TRY(const Json users, session.client.get("/panal/users"));
   std::vector<JsonObject> rows;
   for (const Json& user : array_at(users, {})) {
     std::vector<std::string> grants;
@@ -218,7 +212,7 @@ Result<int> list_users(Session& session) {
 
 Result<int> inspect_users(Session& session) {
   return run_inspect(
-      session, [&](const std::string& name) { return require_users(session.client.get(user_path(name))); },
+      session, [&](const std::string& name) { return session.client.get(user_path(name)); },
       RawFallback::kNo);
 }
 
@@ -235,7 +229,7 @@ Result<int> show_audit_log(Session& session) {
     if (!since) return fail(Code::kInvalid, "invalid --since: expected a time, or a duration such as 24h");
     query += "&since=" + std::to_string(since->time_since_epoch() / 1s);
   }
-  TRY(const Json response, require_users(session.client.get("/panal/audit" + query)));
+  TRY(const Json response, session.client.get("/panal/audit" + query));
   std::vector<JsonObject> rows;
   for (const Json& entry : array_at(response, {"Entries"})) {
     JsonObject& row = rows.emplace_back();

@@ -16,11 +16,6 @@ namespace {
 constexpr const char* kFirstAdmin = "admin";
 constexpr Duration kWebCertificateWait = 3min, kWebCertificatePollInterval = 500ms;
 
-Result<Json> require_web_login(Result<Json> response) {
-  if (response || !response.error().is(client::kUnknownRoute)) return response;
-  return fail(Code::kUnsupported, "the daemon cannot serve the web UI: upgrade it, or run \"panal ui\"");
-}
-
 std::string local_minute(const Json& object, std::string_view key) {
   return format_local_time(parse_rfc3339(string_at(object, {key})).value_or(WallTime{}), "%Y-%m-%d %H:%M");
 }
@@ -62,7 +57,7 @@ Result<> print_web_state(const Json& state) {
 }
 
 Result<Json> create_invitation(Session& session, const std::string& user) {
-  return require_web_login(session.client.post("/panal/users/" + url_encode(user) + "/invite"));
+  return session.client.post("/panal/users/" + url_encode(user) + "/invite");
 }
 
 std::string describe_invitation(const Json& invitation) {
@@ -94,7 +89,7 @@ Result<int> enable_web_ui(Session& session) {
   JsonObject request;
   if (session.args.has("port")) request["Port"] = session.args.get_int("port");
   if (session.args.has("host")) request["Host"] = session.args.get("host");
-  TRY(Json state, require_web_login(session.client.post("/panal/web/enable", request)));
+  TRY(Json state, session.client.post("/panal/web/enable", request));
   if (awaits_certificate(state)) print_error("Ordering a certificate...");
   for (Duration waited{}; awaits_certificate(state) && waited < kWebCertificateWait;
        waited += kWebCertificatePollInterval) {
@@ -108,13 +103,13 @@ Result<int> enable_web_ui(Session& session) {
 }
 
 Result<int> disable_web_ui(Session& session) {
-  TRY(const Json state, require_web_login(session.client.post("/panal/web/disable")));
+  TRY(const Json state, session.client.post("/panal/web/disable"));
   TRYV(print_web_state(state));
   return 0;
 }
 
 Result<int> show_web_ui(Session& session) {
-  TRY(const Json state, require_web_login(session.client.get("/panal/web")));
+  TRY(const Json state, session.client.get("/panal/web"));
   TRYV(print_web_state(state));
   TRYV(check_web_certificate(state));
   return 0;
@@ -129,8 +124,7 @@ Result<int> invite_user(Session& session) {
 
 Result<Json> get_logins(Session& session) {
   const auto& arguments = session.args.positional;
-  return require_web_login(
-      session.client.get("/panal/logins?user=" + url_encode(arguments.empty() ? "" : arguments[0])));
+  return session.client.get("/panal/logins?user=" + url_encode(arguments.empty() ? "" : arguments[0]));
 }
 
 Result<int> list_logins(Session& session) {
@@ -155,7 +149,7 @@ Result<int> list_logins(Session& session) {
 Result<int> log_out_user(Session& session) {
   const auto& arguments = session.args.positional;
   if (arguments.size() == 1) {
-    TRYV(require_web_login(session.client.post("/panal/users/" + url_encode(arguments[0]) + "/logout")));
+    TRYV(session.client.post("/panal/users/" + url_encode(arguments[0]) + "/logout"));
   } else {
     TRY(const Json logins, get_logins(session));
     const auto has_id = [&](const Json& login) {

@@ -97,15 +97,8 @@ Result<int> show_volume_status(Session& session) {
   TRY(const int status, print_list(session, list_spec, rows));
   std::fflush(stdout);
 
-  if (const auto report = api.problems()) {
-    print_volume_problems(*report, names);
-  } else if (report.error().code == Code::kNotFound) {  // a release before 0.9.0
-    for (const client::ClusterVolumeInfo& volume : volumes)
-      for (const std::string& warning : volume.warnings)
-        print_error("WARNING: " + volume.name + ": " + warning);
-  } else {
-    return fail(report.error());
-  }
+  TRY(const auto report, api.problems());
+  print_volume_problems(report, names);
   const auto is_at_risk = [](const client::ClusterVolumeInfo& volume) {
     return volume.state == "degraded" || volume.state == "unavailable" || volume.state == "unknown";
   };
@@ -160,10 +153,7 @@ Result<int> move_volume(Session& session) {
 
 Result<int> fail_over_volume(Session& session) {
   const ClusterVolumeApi api(session.client);
-  const auto preview = api.preview_failover(volume_argument(session), second_argument(session));
-  // Releases before 0.9.0 have no preview.
-  if (!preview && preview.error().code != Code::kNotFound) return fail(preview.error());
-  const auto failovers = preview.value_or(std::vector<client::VolumeFailover>{});
+  TRY(const auto failovers, api.preview_failover(volume_argument(session), second_argument(session)));
   for (const client::VolumeFailover& failover : failovers) warn_about_failover(failover);
   const bool loses_writes =
       std::ranges::any_of(failovers, [](const auto& failover) { return failover.lost_since.has_value(); });

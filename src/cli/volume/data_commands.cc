@@ -78,7 +78,7 @@ Result<int> list_snapshots(Session& session) {
   return print_list(session, list_spec, rows);
 }
 
-// The volume's status supplies a warning, the remedy for damage, and the error of a daemon before 0.12.0.
+// The volume's status supplies a warning, and the remedy for damage.
 void explain_backup(const Session& session, bool has_succeeded) {
   const auto volumes = client::ClusterVolumeApi(session.client).list();
   if (!volumes) return;

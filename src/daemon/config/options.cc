@@ -79,7 +79,6 @@ void fields(A& a, DaemonOptions& options) {
   a("tls", options.tls);
   a("tlsverify", options.tlsverify);
   a("allow-plain-tcp", options.allow_plain_tcp);
-  a("allow-backup-get", options.allow_backup_get);
   a("history", options.history);
   a("tlscacert", options.tlscacert);
   a("tlscert", options.tlscert);

@@ -27,7 +27,6 @@ struct DaemonOptions {
   std::vector<std::string> hosts;  // "unix:///path", "tcp://address:port", "fd://"
   std::string group = "docker";
   bool tls = false, tlsverify = false, allow_plain_tcp = false;
-  bool allow_backup_get = true;
   std::string tlscacert, tlscert, tlskey;
   // Node
   std::string data_root = kDefaultDataRoot, exec_root = "/run/panal", pidfile, node_name;

@@ -5,7 +5,6 @@
 namespace panal {
 
 void apply_reloadable_options(DaemonOptions& current, const DaemonOptions& reloaded) {
-  current.allow_backup_get = reloaded.allow_backup_get;
   current.debug = reloaded.debug;
   current.log_level = reloaded.log_level;
   current.labels = reloaded.labels;

@@ -32,9 +32,6 @@ constexpr SettingDescription kSettings[] = {
      "Path of the API's TLS private key (default \"~/.docker/key.pem\")"},
     {"allow-plain-tcp", "allow-plain-tcp", 0, SettingKind::kBool, "",
      "Allow the API on tcp:// without TLS, which gives every client root access (default false)"},
-    {"allow-backup-get", "allow-backup-get", 0, SettingKind::kBool, "",
-     "Serve backups of the swarm and of volumes to GET requests, which clients before 0.9.0 send and a "
-     "read-only socket proxy passes (default true)"},
     {"data-root", "data-root", 0, SettingKind::kString, "string",
      "Directory for images, containers, volumes and swarm state (default \"/var/lib/panal\")"},
     {"docker-mounts", "docker-mounts", 0, SettingKind::kBool, "",

@@ -65,6 +65,7 @@ constexpr UnsupportedSetting kUnsupportedSettings[] = {
     {"default-stop-timeout", "default-stop-timeout", SettingKind::kNumber, "10", kWarn,
      "set --stop-timeout on each container instead"},
     {"nri-opts", "nri-opts", SettingKind::kList, "", kWarn, "Panal does not run NRI plugins"},
+    {"allow-backup-get", "allow-backup-get", SettingKind::kBool, "false", kWarn, "backups always need POST"},
     {"deprecated-key-path", "", SettingKind::kFileOnly, "", kWarn, ""},
     // These are aliases of supported settings, and are rewritten before this table is applied.
     {"proxies", "", SettingKind::kFileOnly, "", kWarn, ""},

@@ -16,9 +16,9 @@ struct FindImageResponse {
   bool from_registry = false;
   std::string pushed;
   // For a lookup by tag: when a user gave the image that tag, in Unix seconds, or 0 if the node only holds a
-  // copy. Release 0.5.0 does not send it.
+  // copy.
   int64_t tagged = 0;
-  std::vector<std::string> platforms;  // Releases before 0.7.0 do not send it.
+  std::vector<std::string> platforms;
   bool lacks_name = false;
 };
 template <class A>

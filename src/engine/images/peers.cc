@@ -18,8 +18,6 @@ namespace panal {
 static constexpr Duration kAuthorizationTtl = 5min;
 static constexpr size_t kMaxWarnings = 1000;
 static constexpr Duration kFindTimeout = 3s;
-// The request of the first method is only the reference. Releases before 0.7.0 lack the second one.
-static constexpr const char* kFindMethod = "/panal.Images/Find";
 static constexpr const char* kFindVariantMethod = "/panal.Images/FindVariant";
 
 static bool is_tag_of(const std::string& reference, const NamedImage& image) {
@@ -33,14 +31,7 @@ static bool is_copy_of_tag(const std::string& reference, const NamedImage& image
   return image.is_from_peer() && image.repo_digests().empty() && is_tag_of(reference, image);
 }
 
-static bool has_digest(const std::string& reference) {
-  const auto ref = parse_tagged_reference(reference);
-  return ref && !ref->digest.empty();
-}
-
 void ImagePeers::serve() {
-  transport_.serve(kFindMethod, {"manager", "worker"},
-                   [this](Peer p, std::string r) { return on_find(std::move(p), std::move(r)); });
   transport_.serve(kFindVariantMethod, {"manager", "worker"},
                    [this](Peer p, std::string r) { return on_find_variant(std::move(p), std::move(r)); });
   transport_.serve_stream("/panal.Images/Blob", {"manager", "worker"},
@@ -127,20 +118,6 @@ Task<Result<std::string>> ImagePeers::on_find_variant(Peer peer, std::string req
   co_return encode_location(location);
 }
 
-// Handles /panal.Images/Find, with which releases before 0.7.0 look up an image. They store only
-// single-platform images, so the response describes the variant for the requesting node.
-Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) {
-  const auto named = images_.catalog().resolve_content(reference);
-  const bool is_multi_platform = named && named->multi;
-  ImagePlatform platform = best_host_platform();
-  if (is_multi_platform && platform_of_node)
-    platform = (co_await platform_of_node(peer.node_id)).value_or(platform);
-  CO_TRY(Location location, co_await offer(std::move(peer), reference, platform));
-  // Such a node can find its copy by the digest of the index only if it records that as a repository digest.
-  location.from_registry |= is_multi_platform && has_digest(reference);
-  co_return encode_location(location);
-}
-
 // Handles /panal.Images/Blob: reads a digest from the stream, and responds with the content of that blob.
 Task<Result<>> ImagePeers::on_blob(Peer peer, RpcStream& stream) {
   CO_TRY(auto digest, co_await stream.read());
@@ -186,12 +163,9 @@ std::string ImagePeers::warning_for(const std::string& reference) const {
 Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std::string reference,
                                                         ImagePlatform platform) {
   const std::string request = encode_request({reference, platform.text()});
-  auto response = co_await transport_.call(address, kFindVariantMethod, request, kFindTimeout);
-  // The peer runs an older release, which has only the method without a platform.
-  if (!response && response.error().code == Code::kUnsupported)
-    response = co_await transport_.call(address, kFindMethod, reference, kFindTimeout);
-  if (!response) co_return std::unexpected(response.error());
-  CO_TRY(Location location, decode_location(*response, layers_));
+  CO_TRY(const std::string response,
+         co_await transport_.call(address, kFindVariantMethod, request, kFindTimeout));
+  CO_TRY(Location location, decode_location(response, layers_));
   location.address = std::move(address);
   co_return location;
 }

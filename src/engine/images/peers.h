@@ -29,9 +29,6 @@ class ImagePeers {
   static ImageNames image_names(const ImageCatalog& catalog, const Image& image, const LayerStore& layers);
   // Set by the node. Succeeds if one of the worker's tasks needs the image.
   std::function<Task<Result<>>(std::string node_id, ImageNames names)> authorize_worker;
-  // Set by the node. Returns a node's platform, because the requests of releases before 0.7.0 do not name
-  // one.
-  std::function<Task<Result<ImagePlatform>>(std::string node_id)> platform_of_node;
   // The API handlers fill and read this cache. ImagePeers only owns it.
   PlatformCache& resolved_platforms() { return resolved_platforms_; }
 
@@ -90,7 +87,6 @@ class ImagePeers {
   Result<> verify_digest(const ImageRef& ref, const Location& found) const;
   void record_worker_warning(const std::string& reference, const Location& found);
   Task<Result<std::string>> add_fetched(ImageRef ref, Location found, std::set<std::string> hashed_blobs);
-  Task<Result<std::string>> on_find(Peer peer, std::string request);
   Task<Result<std::string>> on_find_variant(Peer peer, std::string request);
   Task<Result<Location>> offer(Peer peer, std::string reference, ImagePlatform platform);
   Task<Result<>> on_blob(Peer peer, RpcStream& stream);

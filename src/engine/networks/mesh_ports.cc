@@ -45,7 +45,7 @@ static PublishedPort binding(const MeshPorts::Key& key, bool is_loopback, bool i
   return port;
 }
 
-// `service` is empty if its name is unknown, as with a leader of an earlier release.
+// `service` is empty if its name is unknown.
 static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict conflict,
                             const std::string& service = "",
                             const MeshPorts::FindContainer& find_container = {}) {

@@ -6,7 +6,6 @@
 #include "engine/events.h"
 #include "store/rules.h"
 #include "swarm/http_ingress/reserved_host.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -134,11 +133,6 @@ Result<> IngressCertificates::check_owns_settings() const {
   return {};
 }
 
-Result<> IngressCertificates::check_release9(const std::string& feature) const {
-  const ManagerPtr manager = deps_.swarm.manager();
-  return manager ? check_managers_support(manager->store(), feature, kRelease9) : Result<>{};
-}
-
 Task<Result<IngressSettings>> IngressCertificates::settings() {
   CO_TRY(const CertificateStore* store, co_await synced_store());
   co_return store->settings();
@@ -150,7 +144,6 @@ Task<Result<>> IngressCertificates::store_binding(AcmeSettingsUpdate update) {
   CO_TRY(CertificateStore * store, co_await synced_store());
   CO_TRYV(check_owns_settings());
   CO_TRY(const IngressSettings settings, updated_settings(store->settings(), {.acme = update}, deps_.crypto));
-  CO_TRYV(check_release9(release9_ingress_setting(settings)));
   const std::optional<AccountBinding> binding = updated_binding(settings.acme, update);
   if (!binding) co_return Result<>{};
   const std::array<CertificateStore*, 2> targets = {store, &deps_.local};
@@ -170,8 +163,6 @@ Task<Result<DnsCredentials>> IngressCertificates::test_dns_provider(IngressSetti
   CO_TRY(const CertificateStore* store, co_await synced_store());
   CO_TRYV(check_owns_settings());
   CO_TRY(const IngressSettings settings, updated_settings(store->settings(), update, deps_.crypto));
-  if (const ManagerPtr manager = deps_.swarm.manager())
-    CO_TRYV(check_managers_support(manager->store(), "DNS providers", kRelease15));
   if (store->is_rehearsal())
     co_return fail(Code::kConflict, "the rehearsal of a restore changes no DNS records");
   CO_TRY(const auto hosts, dns_test_hosts(acme.dns_test_domains, {store, &deps_.local}));
@@ -282,7 +273,6 @@ Task<Result<CertificateImportResult>> IngressCertificates::import_certificates(C
       co_await parse_imports(deps_.loop, deps_.crypto, std::move(request.certificates));
   CO_TRY(CertificateStore * store, co_await synced_store());
   CO_TRYV(check_owns_settings());
-  if (!imports.empty()) CO_TRYV(check_release9(kImportedCertificatesFeature));
   const std::string reserved = find_reserved_host();
   for (const std::string& name : covered_names(imports))
     if (covers_reserved_host(name, reserved))

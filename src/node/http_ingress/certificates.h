@@ -69,8 +69,6 @@ class IngressCertificates {
   Task<Result<CertificateStore*>> synced_store();
   // Fails on a worker, and on a manager that is locked.
   Result<> check_owns_settings() const;
-  // On a manager, fails if another one runs a release before 0.9.0. An empty `feature` passes.
-  Result<> check_release9(const std::string& feature) const;
   Task<Result<DnsCredentials>> test_dns_provider(IngressSettingsUpdate update, AcmeSettingsUpdate acme,
                                                  std::vector<std::string>& warnings);
   Task<Result<>> store_binding(AcmeSettingsUpdate update);

@@ -6,7 +6,6 @@
 #include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -183,10 +182,6 @@ Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
   if (store().nodes.size() > 1 || store().cluster.floating_address)
     CO_TRYV(
         check_listens_everywhere(settings, store().cluster.ingress, "several nodes or a floating address"));
-  CO_TRYV(check_managers_support(store(), release9_ingress_setting(settings), kRelease9));
-  if (!read_traefik_facts(settings.traefik_options).listeners.empty() &&
-      read_traefik_facts(store().cluster.ingress.traefik_options).listeners.empty())
-    CO_TRYV(check_managers_support(store(), kListenOptionsFeature, kRelease16));
   ClusterSettings cluster = store().cluster;
   cluster.ingress = std::move(settings);
   Command command;
@@ -205,10 +200,8 @@ Task<Result<>> SwarmCertificateStore::commit(CertificateChanges changes) {
   co_return co_await propose(std::move(command));
 }
 
-// Commits the command. Fails if a manager runs a release that could not apply it.
 Task<Result<>> SwarmCertificateStore::propose(Command command) {
   CO_TRY(const ManagerPtr manager, swarm_.require_manager());
-  CO_TRYV(check_managers_support(manager->store(), kHttpIngressFeature, kRelease8));
   command.time = loop_.wall_now();
   co_return co_await manager->propose(std::move(command));
 }

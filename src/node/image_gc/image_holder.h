@@ -18,7 +18,7 @@ class ImageHolder {
 
   ImageHolder(SwarmNode& swarm, const Images& images, std::string data_root);
 
-  // Returns what the node has under these references. Fails if it runs a release before 0.9.0.
+  // Returns what the node has under these references.
   Task<Result<std::map<std::string, HeldImage>>> list(Node node, std::vector<std::string> references);
   // Copies the variant from `source` to `target`, and returns when the target has stored it.
   Task<Result<>> copy(Node source, Node target, std::string reference, ScarceVariant variant);

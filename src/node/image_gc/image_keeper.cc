@@ -116,7 +116,7 @@ Task<void> ImageKeeper::reconcile(ManagerPtr manager, std::map<std::string, Spec
       shortage.image = reference;
       shortage.is_previous = image.is_previous;
       shortage.since = state.since;
-      // A node that did not respond, such as one of an earlier release, may have the image.
+      // A node that did not respond may have the image.
       if (found.is_complete && !shortage.cause.empty()) shortages.push_back(std::move(shortage));
     };
     if (const WatchPtr state = holders.empty() && found.is_complete ? watch(reference, "") : nullptr) {

@@ -11,7 +11,6 @@
 #include "recovery/state/data_loss.h"
 #include "recovery/state/item_users.h"
 #include "recovery/storage/archive.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal {
@@ -48,10 +47,6 @@ class BackupPlanner {
       for (const NodeInventory::Entry& entry : node.inventory->entries)
         holders_[entry.item.kind][entry.item.name].push_back({&node, &entry});
       for (const std::string& text : node.inventory->uncovered) leave_out(node, text);
-      if (is_older_node(node.node_id))
-        leave_out(node,
-                  "its standalone containers, its unlabeled bind mounts and the last copies of replaced "
-                  "volumes: upgrade it to 0.15.0");
     }
   }
 
@@ -139,15 +134,9 @@ class BackupPlanner {
     } else if (!record.has_data()) {
       return;
     } else if (!record.has_vanished()) {
-      // Such a node reports a bind mount only while a container has it.
-      if (record.kind == BackupKind::kBind && is_older_node(record.node_id)) cause = DataLoss::kUncovered;
       record.loss = node || cause == DataLoss::kOverwritten ? cause : DataLoss::kNodeGone;
     }
     plan_.manifest.items.push_back(std::move(record));
-  }
-
-  bool is_older_node(const std::string& id) const {
-    return store_ && store_->node(id) && is_older(*store_->node(id), kRelease15);
   }
 
   bool is_removed_on_purpose(const BackupItem& record, const NodeSurveyResult* node) {

@@ -139,8 +139,7 @@ static Problem describe_inconsistent(const BackupStatus& status) {
       ProblemKind::kBackupLive,
       fmt::format("The last backup has a doubtful copy of the {}.", status.state.last.inconsistent.front()),
       status.pauses_writers
-          ? "Correct an invalid label. Otherwise, stop what else writes to it, and upgrade its node if that "
-            "is older than 0.15.0."
+          ? "Correct an invalid label. Otherwise, stop what else writes to it."
           : "Let backups pause the containers of such volumes briefly, or give this one the label "
             "panal.backup=pause.",
       {"panal backup now"});

@@ -11,8 +11,7 @@ class BackupProgress {
   explicit BackupProgress(SwarmNode& swarm);
 
   void report(std::string activity) { activity_ = std::move(activity); }
-  const std::string& own_activity() const { return activity_; }
-  // Returns an empty string if the leader is idle, does not respond, or is older than 0.13.0.
+  // Returns an empty string if the leader is idle or does not respond.
   Task<std::string> leader_activity();
 
  private:

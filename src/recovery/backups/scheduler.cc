@@ -11,7 +11,6 @@
 #include "recovery/backups/maintenance.h"
 #include "recovery/backups/writer.h"
 #include "recovery/storage/history.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -74,12 +73,7 @@ Task<void> BackupScheduler::supervise(BackupSettings settings, Cancel cancel, Ca
   const ObjectStore& objects = context_.objects;
   const std::string cluster_id = context_.swarm.membership().cluster_id;
   stop.on_cancel(this, [cancel] { cancel->cancel(); });
-  const auto store_activity = [this, &objects](BackupState& state) {
-    // An older manager cannot ask for the progress.
-    const bool has_older_manager =
-        objects.store() && !check_managers_support(*objects.store(), kRecoveryFeature, kRelease13);
-    state.activity = has_older_manager ? context_.progress.own_activity() : phase_;
-  };
+  const auto store_activity = [this](BackupState& state) { state.activity = phase_; };
   do {
     const auto current = objects.get<BackupSettings>();
     if (!objects.is_leader() || !current || !current->is_active() || current->target != settings.target ||

@@ -7,7 +7,6 @@
 #include "base/path.h"
 #include "recovery/backups/loss_report.h"
 #include "recovery/backups/survey.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -186,25 +185,14 @@ static Result<> check_can_change_target(const BackupContext& context, const Back
                 "a restore reads the current target: end it with \"panal backup resume\" first");
   if (!is_new && !setup.location.key.empty())
     return fail(Code::kInvalid, "--key-file applies only to another target than the current one");
-  const Store* store = context.objects.store();
-  if (store && (setup.includes_all || !setup.included.empty()))
-    TRYV(check_managers_support(*store, "--all-mounts and --include", kAllMountsRelease));
-  if (!store || (setup.bind_mounts.empty() && setup.consistency.empty() && setup.location.key.empty()))
-    return {};
-  return check_managers_support(*store, "--bind-mounts, --consistency and --key-file", kRelease15);
+  return {};
 }
 
-// Only the first target gets the default, because a later one keeps the coverage. Returns a warning.
-static std::string choose_default_coverage(const BackupContext& context, const BackupSettings& settings,
-                                           BackupSetup& setup) {
+// Only the first target gets the default, because a later one keeps the coverage.
+static void choose_default_coverage(const BackupSettings& settings, BackupSetup& setup) {
   const bool has_had_target =
       !settings.target.url.empty() || settings.requested_backup > 0 || !settings.inherited.empty();
-  if (has_had_target || lower(trim(setup.bind_mounts)) == "labeled") return {};
-  const Store* store = context.objects.store();
-  setup.includes_all = !store || check_managers_support(*store, "--all-mounts", kAllMountsRelease);
-  if (setup.includes_all) return {};
-  return "Not all mounts are covered, because a manager runs a release before 0.20.0. Upgrade it, and run "
-         "\"panal backup target --all-mounts\".";
+  if (!has_had_target && lower(trim(setup.bind_mounts)) != "labeled") setup.includes_all = true;
 }
 
 Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, BackupSetup setup,
@@ -217,8 +205,7 @@ Task<Result<BackupSetupResult>> set_backup_target(const BackupContext& context, 
   const bool is_new = target.url != settings.target.url, continues = !setup.location.key.empty();
   CO_TRYV(check_can_change_target(context, setup, is_new));
   BackupSetupResult result;
-  if (std::string warning = choose_default_coverage(context, settings, setup); !warning.empty())
-    result.warnings.push_back(std::move(warning));
+  choose_default_coverage(settings, setup);
   if (continues && setup.keep.empty()) {
     setup.keep = "all";
     result.warnings.emplace_back("No backup expires until you set the rules with --keep.");

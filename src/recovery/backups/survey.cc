@@ -4,7 +4,6 @@
 #include "doctor/causes.h"
 #include "model/cluster_state.h"
 #include "node/image_gc/copy_plan.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -40,11 +39,6 @@ static ServiceLabels find_service_labels(const Store& store) {
       found[service.spec.name][kAdminMountsKey] = std::move(mounts);
   }
   return found;
-}
-
-static bool ignores_coverage(const Store* store, const std::string& node_id, const BackupCoverage& coverage) {
-  const Node* node = store ? store->node(node_id) : nullptr;
-  return node && coverage.needs_all_mounts_release() && is_older(*node, kAllMountsRelease);
 }
 
 NodeRequest make_list_request(const BackupContext& context, const BackupSettings& settings) {
@@ -92,10 +86,6 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
     own_request.forgotten = forgotten[node.node_id];
     auto reply = co_await context.nodes.ask(node.node_id, std::move(own_request), cancel);
     if (reply) node.inventory = std::move(reply->inventory);
-    if (reply && ignores_coverage(context.objects.store(), node.node_id, request.coverage))
-      node.inventory->uncovered.insert(
-          node.inventory->uncovered.begin(),
-          "the mounts that only --all-mounts or --include covers: upgrade it to 0.20.0");
     if (!reply) node.inventory = fail(reply.error());
     node.is_down = !reply && context.objects.store() && is_node_down(*context.objects.store(), node.node_id);
   };

@@ -15,7 +15,6 @@
 #include "recovery/node/suspension.h"
 #include "recovery/node/uploader.h"
 #include "recovery/state/data_loss.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -77,15 +76,6 @@ Task<Result<NodeReply>> BackupNodes::ask(std::string node_id, NodeRequest reques
 
 Task<Result<>> BackupNodes::call_other_node(Node node, NodeRequest request, SendReply on_reply,
                                             Cancel cancel) {
-  const bool needs_release15 = request.operation == "containers" ||
-                               (request.operation == "download" &&
-                                std::ranges::any_of(request.transfers, [&request](const Transfer& transfer) {
-                                  const BackupItem& item = transfer.item;
-                                  return request.transfers.size() > 1 || item.is_file || item.is_definition ||
-                                         (item.kind == BackupKind::kLocalVolume && !item.host_path().empty());
-                                }));
-  if (is_older(node, needs_release15 ? kRelease15 : kRelease10))
-    co_return fail(Code::kUnsupported, "it runs Panal " + node.description.engine_version + ": upgrade it");
   CO_TRY(const auto stream,
          co_await open_volume_call(swarm_.transport(), peer_address(swarm_.transport_settings(), node),
                                    node.meta.id, kBackupMethod));

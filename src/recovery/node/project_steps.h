@@ -5,7 +5,7 @@
 
 namespace panal::project_restore {
 
-// The values of NodeRequest::operation. An older node refuses them.
+// The values of NodeRequest::operation.
 inline constexpr const char* kSurvey = "project-survey";
 // These take the release's records. The first one may also get the copies of their images.
 inline constexpr const char* kObtainImages = "project-images";

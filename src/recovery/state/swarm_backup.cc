@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "base/version.h"
-#include "swarm/spec/feature_gates.h"
+#include "model/release.h"
 
 namespace panal {
 
@@ -39,7 +39,7 @@ static Result<BackupHeader> read_header(const std::string& text, size_t header_e
   if (!header || header->cluster_id.empty())
     return fail(Code::kInvalid,
                 "the input is not a swarm backup: use a file created by \"panal swarm backup\"");
-  if (header->format != 1 || is_newer_release(header->version))
+  if (header->format != 1 || parse_release(header->version) > parse_release(kVersion))
     return fail(Code::kUnsupported, "this backup was created by a newer release (Panal " + header->version +
                                         "): upgrade this node first");
   const uint64_t bytes = text.size() - header_end - 1;

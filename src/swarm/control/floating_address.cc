@@ -9,7 +9,6 @@
 #include "network/subnet.h"
 #include "swarm/http_ingress/proxy_ports.h"
 #include "swarm/spec/address_candidates.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/rehearsal.h"
 
 namespace panal::control {
@@ -26,7 +25,6 @@ Result<FloatingAddress> parse_floating_address(const Store& store, const std::st
       return fail(Code::kConflict, fmt::format("{} is in use by the node {}: choose a free address",
                                                floating.address, display_name(node)));
   TRYV(check_listens_everywhere(store.cluster.ingress, {}, "a floating address"));
-  TRYV(check_managers_support(store, kFloatingAddressFeature, kRelease15));
   return floating;
 }
 

@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include "swarm/spec/address_candidates.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal::control {
 
@@ -21,7 +20,6 @@ TEST_CASE("a floating address gets its subnet and a router ID that is free on th
     CHECK(!parse_floating_address(store, text));
 
   store.cluster.floating_address = complete("192.168.7.240", {}).value();
-  CHECK(!check_manager_release(store, "b", "0.14.0"));
   store.cluster.restore_holds[kRehearsalHold];
   CHECK(!parse_floating_address(store, "192.168.7.241"));
 }
@@ -40,8 +38,6 @@ TEST_CASE("only a node that stays on the subnet and serves may hold the floating
   node.description.has_battery = true;
   CHECK(!may_hold({}));
   CHECK(may_hold({{kFloatingAddressLabel, "yes"}}));
-  node.description.engine_version = "0.14.0";
-  CHECK(!may_hold({{kFloatingAddressLabel, "yes"}}));
   CHECK(!check_floating_address_label(node, {{kFloatingAddressLabel, "false"}}));
 }
 

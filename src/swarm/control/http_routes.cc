@@ -11,7 +11,6 @@
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/traefik_labels.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal::control {
 
@@ -52,11 +51,6 @@ static void review_route_defaults(const Store& store, const RouteSource& source,
   }
 }
 
-static Result<> check_can_have_routes(const Store& store, const ServiceSpec& spec) {
-  if (is_job(spec.mode)) return fail(Code::kInvalid, "a job cannot have HTTP routes");
-  return check_managers_support(store, kHttpIngressFeature, kRelease8);
-}
-
 // Returns the rejections and warnings for the spec's routes, including conflicts with those of other
 // services. `id` is empty for a new service.
 static RouteReview review_spec_routes(const Store& store, const ServiceSpec& spec, const std::string& id,
@@ -64,9 +58,9 @@ static RouteReview review_spec_routes(const Store& store, const ServiceSpec& spe
   RouteReview review;
   const Labels labels = routing_labels(spec.labels, store.cluster.ingress);
   if (labels.empty()) return review;
-  // A problem with the whole service rejects each of its routing labels.
-  if (const auto checked = check_can_have_routes(store, spec); !checked) {
-    for (const auto& [key, value] : labels) review.rejections.push_back({key, checked.error()});
+  if (is_job(spec.mode)) {
+    for (const auto& [key, value] : labels)
+      review.rejections.push_back({key, {Code::kInvalid, "a job cannot have HTTP routes"}});
     return review;
   }
 

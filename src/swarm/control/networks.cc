@@ -13,7 +13,6 @@
 #include "swarm/allocator/allocator.h"
 #include "swarm/allocator/encryption_keys.h"
 #include "swarm/allocator/ipv6_pool.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal::control {
 
@@ -36,7 +35,6 @@ static Result<> check_network_name(const Context& context, const std::string& na
 static Result<> check_overlay_network(const Context& context, const Network& network) {
   TRYV(parse_overlay_options(network.options));
   if (!network.enable_ipv4) return fail(Code::kInvalid, "IPv4 cannot be disabled in a Swarm scoped network");
-  if (network.enable_ipv6) TRYV(check_nodes_support(context.store, "IPv6 in overlay networks", kRelease5));
   if (network.name.empty()) return fail(Code::kInvalid, "network name cannot be empty");
   return check_network_name(context, network.name);
 }
@@ -50,13 +48,10 @@ static Result<> check_node_local_network(const Context& context, const Network& 
   // With --config-from, the options and subnets come from a config-only network on each node.
   if (network.config_from.empty()) {
     TRYV(parse_parent_options(network.driver, network.options));
-    for (const auto& [key, value] : network.options)
-      if (is_announcement_option(key))
-        TRYV(check_nodes_support(context.store, "the option " + key, kRelease9));
     for (const IpamPool& pool : network.pools)
       if (!pool.subnet.empty()) TRYV(validate_pool(pool));
   }
-  return check_managers_support(context.store, "swarm-scoped " + network.driver + " networks");
+  return {};
 }
 
 static Result<> check_ingress_network(const Store& store, const Network& network) {
@@ -69,8 +64,6 @@ static Result<> check_ingress_network(const Store& store, const Network& network
         "an ingress network cannot be attachable or internal: it only carries traffic to published ports");
   if (network.pools.size() > 1)
     return fail(Code::kUnsupported, "an ingress network with more than one subnet is not supported yet");
-  TRY(const OverlayOptions options, parse_overlay_options(network.options));
-  if (options.has_mtu) return check_nodes_support(store, kIngressMtuFeature, kRelease7);
   return {};
 }
 
@@ -100,7 +93,6 @@ static Result<> configure_encryption(const Context& context, ClusterNetwork& net
   if (!options.encrypted) return {};
   if (network.network.ingress)
     return fail(Code::kUnsupported, "an encrypted ingress network is not supported yet");
-  TRYV(check_nodes_support(context.store, "encrypted networks", kRelease5));
   TRY(network.encryption,
       create_encryption_keys(context.store, context.data_port, context.now, context.entropy));
   // This bit makes the VNI invalid for a node without encryption support, which then cannot send plaintext.

@@ -1,23 +1,22 @@
 #include "swarm/control/nodes.h"
 
+#include "model/release.h"
 #include "swarm/control/lookup.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/address_candidates.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/volumes/mounts.h"
 
 namespace panal::control {
 
-// A promotion needs a release that supports the swarm's features, and a demotion must pass the context's
-// check, if it has one.
+// A demotion must pass the context's check, if it has one.
 static Result<> check_role_change(const Context& context, const Node& node, NodeRole role) {
   if (role == node.spec.role) return {};
   if (role == NodeRole::kManager)
-    return check_manager_release(context.store, node.description.hostname, node.description.engine_version);
+    return check_peer_release(node.description.hostname, node.description.engine_version);
   return context.check_demotion ? context.check_demotion(node) : Result<>{};
 }
 
@@ -29,7 +28,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   // This only validates the value of the label panal.manager.
   if (spec.labels != current->spec.labels) TRYV(parse_manager_candidate(spec.labels));
   if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
-  TRYV(check_publish_label(context.store, *current, spec.labels));
+  TRYV(check_publish_label(*current, spec.labels));
   TRYV(check_floating_address_label(*current, spec.labels));
   TRYV(check_volume_replicas_label(*current, spec.labels));
   Node node = *current;

@@ -9,7 +9,6 @@
 #include "swarm/control/lookup.h"
 #include "swarm/control/secret_versions.h"
 #include "swarm/http_ingress/sources.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/task_template.h"
 
@@ -20,7 +19,7 @@ static constexpr size_t kMaxSecretBytes = size_t{500} * 1024;
 static constexpr size_t kMaxConfigBytes = size_t{1000} * 1024;
 
 // Checks the size of the data and, for a templated object, the template driver and the template's syntax.
-static Result<> check_content(const Store& store, Kind kind, const SecretObject& secret) {
+static Result<> check_content(Kind kind, const SecretObject& secret) {
   const size_t limit = kind == Kind::kSecret ? kMaxSecretBytes : kMaxConfigBytes;
   if (secret.data.empty() || secret.data.size() >= limit)
     return invalid_argument(
@@ -30,7 +29,6 @@ static Result<> check_content(const Store& store, Kind kind, const SecretObject&
   if (secret.templating != "golang")
     return fail(Code::kUnsupported,
                 "template driver \"" + secret.templating + "\" is not supported yet: use \"golang\"");
-  TRYV(check_managers_support(store, "templated secrets and configs"));
   if (const auto parsed = check_file_template(secret.data); !parsed)
     return invalid_argument(parsed.error().message);
   return {};
@@ -51,7 +49,7 @@ Result<Command> create_secret(const Context& context, Kind kind, const SecretSpe
         "[a-zA-Z0-9]");
   SecretObject secret{
       .name = spec.name, .data = *data, .labels = spec.labels, .templating = spec.template_driver};
-  TRYV(check_content(context.store, kind, secret));
+  TRYV(check_content(kind, secret));
   TRYV(check_secret_labels(secret.labels, {}));
 
   secret.meta.id = context.entropy.swarm_id();
@@ -72,15 +70,14 @@ static Result<SecretObject> with_previous_content(const Store& store, Kind kind,
 
 // Returns the object with the labels of an update, and with its content unless that is empty. The name cannot
 // change.
-static Result<SecretObject> with_spec(const Store& store, Kind kind, SecretObject secret,
-                                      const SecretSpec& spec) {
+static Result<SecretObject> with_spec(Kind kind, SecretObject secret, const SecretSpec& spec) {
   const auto data = base64_decode(spec.data);
   if (spec.name != secret.name || !data) return invalid_argument("only updates to Labels are allowed");
   TRYV(check_secret_labels(spec.labels, secret.labels));
   secret.labels = spec.labels;
   if (data->empty()) return secret;
   secret.data = *data;
-  TRYV(check_content(store, kind, secret));
+  TRYV(check_content(kind, secret));
   return secret;
 }
 
@@ -89,8 +86,8 @@ Result<Command> update_secret(const Context& context, Kind kind, const std::stri
   const Store& store = context.store;
   TRY(const SecretObject* current, find_secret(store, kind, name));
   TRYV(check_version(current->meta, update.version));
-  auto updated = update.spec ? with_spec(store, kind, *current, *update.spec)
-                             : with_previous_content(store, kind, *current);
+  auto updated =
+      update.spec ? with_spec(kind, *current, *update.spec) : with_previous_content(store, kind, *current);
   TRY(SecretObject next, std::move(updated));
   // New labels are written in place. New content becomes a new object, and the old one a previous version.
   if (next.data == current->data) return replacement(context, kind, std::move(next), update.version);

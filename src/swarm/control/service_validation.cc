@@ -17,7 +17,6 @@
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/spec/backup_label.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
 
@@ -150,7 +149,7 @@ static Result<> check_endpoint_spec(const ServiceSpec& spec) {
   return {};
 }
 
-static Result<> check_loopback_ports(const Store& store, const ServiceSpec& spec, const Service* current) {
+static Result<> check_loopback_ports(const ServiceSpec& spec) {
   for (const PortConfig& port : spec.ports) {
     if (!is_loopback_port(port)) continue;
     const std::string addresses = port.name.substr(kHostIpPrefix.size());
@@ -162,10 +161,6 @@ static Result<> check_loopback_ports(const Store& store, const ServiceSpec& spec
     if (std::ranges::count(spec.task.networks, "host", &NetworkAttachment::target) > 0)
       return invalid("on the \"host\" network, the task chooses the address that it listens on");
   }
-  // The replacement of a task could not run on an older node.
-  if (current && std::ranges::any_of(spec.ports, is_loopback_host_port) &&
-      std::ranges::none_of(current->spec.ports, is_loopback_host_port))
-    return check_nodes_support(store, kLoopbackPortsFeature, kRelease12);
   return {};
 }
 
@@ -212,10 +207,7 @@ static Result<> check_exclusive_network(const ServiceSpec& spec, const std::stri
 static Result<> check_network_attachments(const Context& context, const ServiceSpec& spec) {
   for (const NetworkAttachment& attachment : spec.task.networks) {
     TRYV(check_network_target(context, attachment.target));
-    const DriverOptions options = effective_endpoint_options(attachment.driver_opts);
-    TRYV(parse_endpoint_options(options));
-    if (options != attachment.driver_opts)  // An older node rejects every task that has one.
-      TRYV(check_nodes_support(context.store, "endpoint options without an effect", kRelease17));
+    TRYV(parse_endpoint_options(effective_endpoint_options(attachment.driver_opts)));
     if (attachment.target != "host" && attachment.target != "none") continue;
     if (!attachment.driver_opts.empty())
       return invalid_argument("the \"" + attachment.target + "\" network does not accept driver options");
@@ -288,7 +280,6 @@ Result<> check_service_spec(const Context& context, const ServiceSpec& spec, con
   TRYV(check_ports(context.store, service_id, spec.ports));
   TRYV(check_platforms(spec.task.placement.platforms));
   TRYV(check_network_attachments(context, spec));
-  TRYV(check_managers_support(context.store, spec));
   TRYV(check_service_volumes(context.store, spec));
   TRYV(check_secrets_exist(context.store, spec.task.container));
   TRYV(check_templated_files(context.store, spec));
@@ -321,14 +312,9 @@ static Result<> check_spec_change(const Context& context, const ServiceSpec& bef
   return is_inherited ? Result<>{} : result;
 }
 
-static Result<> check_job_spec(const Store& store, const ServiceSpec& spec) {
-  if (spec.update) return invalid_argument("Jobs may not have an update config");
-  return check_managers_support(store, "jobs");
-}
-
 // Adds SwarmKit's gRPC prefix to the validation errors of check_policies().
-static Result<> check_policy_labels(const Store& store, const ServiceSpec& spec, const ServiceSpec* before) {
-  auto result = check_policies(store, spec, before);
+static Result<> check_policy_labels(const ServiceSpec& spec, const ServiceSpec* before) {
+  auto result = check_policies(spec, before);
   if (!result && result.error().code == Code::kInvalid) return invalid_argument(result.error().message);
   return result;
 }
@@ -336,9 +322,9 @@ static Result<> check_policy_labels(const Store& store, const ServiceSpec& spec,
 Result<> validate_service(const Context& context, const ServiceSpec& spec, const Service* current) {
   TRYV(check_service_spec(context, spec, current ? current->meta.id : ""));
   TRYV(current ? check_spec_change(context, current->spec, spec) : check_tasks_can_start(context, spec));
-  TRYV(check_loopback_ports(context.store, spec, current));
-  if (is_job(spec.mode)) TRYV(check_job_spec(context.store, spec));
-  TRYV(check_policy_labels(context.store, spec, current ? &current->spec : nullptr));
+  TRYV(check_loopback_ports(spec));
+  if (is_job(spec.mode) && spec.update) return invalid_argument("Jobs may not have an update config");
+  TRYV(check_policy_labels(spec, current ? &current->spec : nullptr));
   TRYV(check_service_routes(context.store, spec, current));
   if (uses_routing_mesh(spec) && !find_ingress(context.store))
     return failed_precondition("service needs ingress network, but no ingress network is present");

@@ -8,7 +8,6 @@
 #include "swarm/control/volumes.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/policies.h"
 #include "swarm/volumes/mounts.h"
@@ -40,19 +39,12 @@ static Result<> check_single_task(const ServiceSpec& spec, const std::string& vo
       spec.name, volume, reason));
 }
 
-Result<> check_new_options(const Store& store, const ClusterVolume& volume, const ClusterVolume* current) {
+Result<> check_new_options(const ClusterVolume& volume, const ClusterVolume* current) {
   const VolumeOptions& options = volume.options;
   const VolumeOptions before = current ? current->options : VolumeOptions{};
   if (const auto checked = check_retention(options); !checked && options.keep != before.keep)
     return fail(wrap("volume " + volume.name, checked.error()));
-  // Any node can become the primary, and an older one would not enforce the size.
-  if (options.size_bytes != 0 && before.size_bytes == 0)
-    TRYV(check_nodes_support(store, kVolumeSizeFeature, kRelease9));
-  // An older manager rejects these options even if their values are empty.
-  if (volume.driver_options.contains("size"))
-    TRYV(check_managers_support(store, kVolumeSizeFeature, kRelease9));
-  if (!volume.driver_options.contains("max-lag")) return {};
-  return check_managers_support(store, kVolumeMaxLagFeature, kRelease9);
+  return {};
 }
 
 Result<> check_is_not_removed(const Store& store, const std::string& name) {
@@ -79,8 +71,7 @@ static Result<> check_mount(const Store& store, const ServiceSpec& spec, const M
     if (other.type == "volume" && other.source == mount.source && !other.driver_options.empty() &&
         !mount.driver_options.empty() && other.driver_options != mount.driver_options)
       return invalid_argument("volume " + mount.source + " is mounted twice with different options");
-  TRYV(check_single_task(spec, mount.source));
-  return check_managers_support(store, kClusterVolumesFeature, kRelease8);
+  return check_single_task(spec, mount.source);
 }
 
 Result<> check_service_volumes(const Store& store, const ServiceSpec& spec) {
@@ -157,7 +148,7 @@ Result<> check_services_can_adopt(const Store& store, const std::string& name) {
 static Result<> add_changed_volume(const Store& store, ClusterVolume volume, Command& command) {
   const ClusterVolume* stored = store.volume(volume.meta.id);
   if (volume == *stored) return {};
-  TRYV(check_new_options(store, volume, stored));
+  TRYV(check_new_options(volume, stored));
   command.put(Kind::kVolume, std::move(volume), stored->meta.version);
   return {};
 }
@@ -182,7 +173,7 @@ Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, con
     if (!stored) {
       TRYV(check_name_is_unused(store, name));
       TRY(ClusterVolume volume, make_volume(name, mount.volume_labels, mount.driver_options));
-      TRYV(check_new_options(store, volume, /*current=*/nullptr));
+      TRYV(check_new_options(volume, /*current=*/nullptr));
       volume.meta.id = context.entropy.swarm_id();
       // The base version 0 requires that the volume does not exist yet.
       command.put(Kind::kVolume, std::move(volume), 0);
@@ -223,7 +214,7 @@ std::string replica_warning(const Store& store, const ServiceSpec& spec) {
       return text;
     size_t eligible = 0, labelled = 0, others = 0;
     for (const auto& [id, node] : store.nodes) {
-      if (node.spec.availability != Availability::kActive || is_older(node, kRelease8)) continue;
+      if (node.spec.availability != Availability::kActive) continue;
       ++(satisfies_placement(spec.task, node) ? eligible : accepts_replica(node, name) ? labelled : others);
     }
     // One of the eligible nodes is the primary, which does not count as a replica.

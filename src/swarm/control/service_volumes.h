@@ -23,7 +23,7 @@ std::string replica_warning(const Store& store, const ServiceSpec& spec);
 
 // Fails if the volume's options need a newer release or too many snapshots. What `current`, the stored
 // volume, already has is accepted.
-Result<> check_new_options(const Store& store, const ClusterVolume& volume, const ClusterVolume* current);
+Result<> check_new_options(const ClusterVolume& volume, const ClusterVolume* current);
 // Fails if `name` is the one under which a removed volume is kept.
 Result<> check_is_not_removed(const Store& store, const std::string& name);
 // Fails if a service mounts another kind of volume with this name, which a new cluster volume would hide.

@@ -10,7 +10,6 @@
 #include "swarm/http_ingress/sources.h"
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/policy/rebalance.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 
 namespace panal::control {
@@ -98,7 +97,6 @@ Result<Command> update_service(const Context& context, const std::string& name, 
 Result<Command> rebalance_service(const Context& context, const std::string& name) {
   TRY(const Service* current, find_service(context.store, name));
   TRYV(check_rebalanceable(context.store, *current));
-  TRYV(check_managers_support(context.store, "task rebalancing", kRelease5));
   Service service = *current;
   service.rebalance = RebalanceStatus{.started = context.now};
   return replacement(context, Kind::kService, std::move(service), current->meta.version);

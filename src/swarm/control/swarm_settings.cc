@@ -4,7 +4,6 @@
 
 #include "container/logs/log_drivers.h"
 #include "swarm/policy/manager_count.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/transport_switch.h"
 
@@ -37,28 +36,15 @@ SwarmUpdate unchanged_swarm(const Store& store) {
           .autolock = !store.cluster.unlock_key.empty()};
 }
 
-// Fails if a manager runs a release that does not know one of the settings in use, or if changed labels have
-// an invalid volume affinity.
-static Result<> check_settings_are_supported(const Store& store, const ClusterSettings& settings) {
-  if (settings.log_driver) TRYV(check_managers_support(store, "a default log driver for tasks", kRelease5));
-  if (settings.snapshot_interval || settings.trailing_entries)
-    TRYV(check_managers_support(store, "Raft log settings", kRelease5));
-  if (settings.labels.contains(kManagersLabel))
-    TRYV(check_managers_support(store, "label panal.managers", kRelease5));
-  // Older releases accepted any value, which must not block other changes.
-  if (settings.labels != store.cluster.labels) TRYV(check_volume_affinity(store, settings.labels));
-  return {};
-}
-
 Result<Command> update_swarm(const Context& context, SwarmUpdate update) {
   ClusterSettings& settings = update.settings;
-  TRYV(check_settings_are_supported(context.store, settings));
+  // Older releases accepted any value, which must not block other changes.
+  if (settings.labels != context.store.cluster.labels) TRYV(check_volume_affinity(settings.labels));
 
   // The stored unlock key is what turns autolock on. An existing key is kept unless it is rotated.
   if (!update.autolock) {
     settings.unlock_key.clear();
   } else if (update.rotate_unlock_key || settings.unlock_key.empty()) {
-    TRYV(check_managers_support(context.store, "autolock", kRelease5));
     settings.unlock_key = update.spare_unlock_key;
   }
 

@@ -8,7 +8,6 @@
 #include "swarm/control/service_volumes.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/mounts.h"
 #include "swarm/volumes/options.h"
@@ -31,14 +30,11 @@ static Command write_volume(const Context& context, ClusterVolume volume) {
   return command;
 }
 
-// Finds a node by name or ID. Fails unless it is ready and its release supports cluster volumes.
+// Finds a node by name or ID. Fails unless it is ready.
 static Result<const Node*> find_ready_node(const Store& store, const std::string& name) {
   TRY(const Node* node, find_node(store, name));
   if (node->state != NodeState::kReady)
     return fail(Code::kConflict, "node " + display_name(*node) + " is down");
-  if (is_older(*node, kRelease8))
-    return fail(Code::kUnsupported, display_name(*node) + " runs Panal " + node->description.engine_version +
-                                        ", which does not support cluster volumes: upgrade it first");
   return node;
 }
 
@@ -46,8 +42,7 @@ static Result<const Node*> find_ready_node(const Store& store, const std::string
 
 static Result<ClusterVolume> new_volume(const Context& context, const VolumeRequest& request) {
   TRY(ClusterVolume volume, make_volume(request.name, request.labels, request.options));
-  TRYV(check_managers_support(context.store, kClusterVolumesFeature, kRelease8));
-  TRYV(check_new_options(context.store, volume, /*current=*/nullptr));
+  TRYV(check_new_options(volume, /*current=*/nullptr));
   volume.meta.id = context.entropy.swarm_id();
   return volume;
 }
@@ -58,7 +53,7 @@ Result<Command> create_volume(const Context& context, const VolumeRequest& reque
     if (request.options.empty() || request.options == current->driver_options) return Command{};
     ClusterVolume volume = *current;
     TRYV(set_volume_options(volume, request.options));
-    TRYV(check_new_options(context.store, volume, current));
+    TRYV(check_new_options(volume, current));
     return write_volume(context, std::move(volume));
   }
   TRY(ClusterVolume volume, new_volume(context, request));
@@ -90,7 +85,7 @@ Result<Command> adopt_volume(const Context& context, const VolumeRequest& reques
   // A cluster volume of this name may exist already. check_can_adopt() has ensured that it has no data.
   TRY(ClusterVolume volume, current ? Result<ClusterVolume>(*current) : new_volume(context, request));
   if (!request.options.empty()) TRYV(set_volume_options(volume, request.options));
-  TRYV(check_new_options(context.store, volume, current));
+  TRYV(check_new_options(volume, current));
   start_creation(volume, node->meta.id, VolumeOperationKind::kAdopt, context.now);
   return write_volume(context, std::move(volume));
 }
@@ -118,8 +113,7 @@ Result<Command> remove_volume(const Context& context, const std::string& name, D
   if (!check_is_not_removed(store, name)) return purge_volume(context, name);
   TRYV(check_volume_is_unused(store, name, context.now));
   ClusterVolume volume = *store.volume_by_name(name);
-  if (deletion == Deletion::kDelayed && volume.has_data &&
-      check_managers_support(store, kDelayedRemovalFeature, kRelease9)) {
+  if (deletion == Deletion::kDelayed && volume.has_data) {
     start_removal(volume, context.now);
     if (store.volume_by_name(volume.name))
       return fail(Code::kConflict, "remove " + name + ": remove the volume " + volume.name + " first");
@@ -178,9 +172,6 @@ Result<Command> dismiss_left_data(const Context& context, const std::string& nam
 // Returns why the node cannot take the services, or an empty string. The leader also checks its resources.
 static std::string explain_unsuitable(const Store& store, const SharedVolumes& shared, const Node& node) {
   if (node.state != NodeState::kReady) return "it is down";
-  const auto has_size = [&](const std::string& id) { return store.volume(id)->options.size_bytes != 0; };
-  if (is_older(node, std::ranges::any_of(shared.volume_ids, has_size) ? kRelease9 : kRelease8))
-    return "it runs Panal " + node.description.engine_version;
   if (!is_schedulable(node)) return "its availability is " + std::string(name_of(node.spec.availability));
   for (const std::string& id : shared.service_ids)
     if (const Service& service = *store.service(id);

@@ -16,7 +16,6 @@
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -221,11 +220,9 @@ static void count_route_tasks(const Store& store, const HttpRoute& route, RouteR
     // A task that is not `serving` has been withdrawn from load balancing before it stops.
     if (!task.serving || !is_running_healthy(task) || !should_run(task) || !node || !is_node_serving(*node))
       continue;
-    // A route without a port uses the image's only exposed port, which nodes report since release 0.8.0.
+    // A route without a port uses the image's only exposed port.
     if (route.port != 0 || task.status.exposed_port != 0)
       ++entry.tasks;
-    else if (is_older(*node, kRelease8))
-      entry.error = "the label must name a port, because a task runs on a node with a release before 0.8.0";
     else
       entry.error = "the label must name a port, because the image does not expose exactly one";
   }
@@ -252,11 +249,9 @@ struct ProxySummary {
     uint64_t node_count = 0;
     std::string first_error;
   };
-  uint64_t expected_nodes = 0, older_nodes = 0;
-  // The number of serving nodes that have applied each route, and of those that do not report their routes.
+  uint64_t expected_nodes = 0;
+  // The number of serving nodes that have applied each route.
   std::unordered_map<uint32_t, uint64_t> nodes_by_digest;
-  uint64_t unreporting_nodes = 0;
-  std::string node_before_release15, node_before_release16;  // the name of one that runs the proxy
   std::map<std::string, Failures> by_route;
   ProblemCauses down_nodes;  // that would run the proxy
 };
@@ -271,12 +266,7 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
     if (node.state == NodeState::kDown && runs_http_ingress(node))
       summary.down_nodes.insert(ProblemSubject::node(id));
     if (node.state != NodeState::kReady) continue;
-    summary.older_nodes += is_older(node, kRelease8);
     summary.expected_nodes += runs_http_ingress(node);
-    if (runs_http_ingress(node) && is_older(node, kRelease15))
-      summary.node_before_release15 = node.description.hostname;
-    if (runs_http_ingress(node) && is_older(node, kRelease16))
-      summary.node_before_release16 = node.description.hostname;
     const auto found = statuses.find(id);
     if (found == statuses.end()) continue;
     const IngressStatus& status = found->second;
@@ -287,8 +277,6 @@ static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap
     if (status.applied_routes)
       for (const uint32_t digest : std::set(status.applied_routes->begin(), status.applied_routes->end()))
         ++summary.nodes_by_digest[digest];
-    else
-      ++summary.unreporting_nodes;
     for (const RouteProblem& problem : status.problems)
       if (auto& failures = summary.by_route[problem.route_id]; ++failures.node_count == 1)
         failures.first_error = "on " + name + ": " + problem.error;
@@ -312,36 +300,9 @@ static void note_disabled_services(const Store& store, IngressReport& report) {
       ". To serve them, run `panal ingress traefik on --set providers.swarm.exposedbydefault=true`.");
 }
 
-// A stored router may use the middleware or service of a standalone container, which only its node knows. An
-// older node does not report that it has failed.
-static bool is_judged_by_nodes(const HttpRoute& route, const ProxySummary& proxies) {
-  if (route.source_id != kTraefikSource) return false;
-  if (!route.upstreams.empty()) return proxies.node_before_release15.empty();
-  return !route.traefik_service.empty() && proxies.node_before_release16.empty();
-}
-
-// Returns an error for a route that an older proxy does not serve.
-static std::optional<std::string> find_release_error(const HttpRoute& route, const ProxySummary& proxies) {
-  constexpr const char* kFormat = "it needs Panal {} or later on each node with a proxy: upgrade {}";
-  if (!proxies.node_before_release16.empty() && needs_release16(route))
-    return fmt::format(kFormat, "0.16.0", proxies.node_before_release16);
-  if (!proxies.node_before_release15.empty() && needs_release15(route))
-    return fmt::format(kFormat, "0.15.0", proxies.node_before_release15);
-  return std::nullopt;
-}
-
-static void note_older_proxies(const IngressSettings& settings, const ProxySummary& proxies,
-                               IngressReport& report) {
-  if (report.routes.empty()) return;
-  if (proxies.older_nodes > 0)
-    report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
-                           std::to_string(proxies.older_nodes) + " of them.");
-  if (settings.traefik_labels && read_traefik_facts(settings.traefik_options).has_version2 &&
-      !proxies.node_before_release16.empty())
-    report.notes.push_back(
-        "Nodes with a release before 0.16.0 ignore import:version, so their Traefik routes may differ from "
-        "this list. Upgrade " +
-        proxies.node_before_release16 + ".");
+// A stored router may use the middleware or service of a standalone container, which only its node knows.
+static bool is_judged_by_nodes(const HttpRoute& route) {
+  return route.source_id == kTraefikSource && (!route.upstreams.empty() || !route.traefik_service.empty());
 }
 
 IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now) {
@@ -352,9 +313,9 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
   const std::vector<uint32_t> digests = route_digests(sources, routes, store.cluster.ingress);
   for (size_t i = 0; i < routes.size(); ++i) {
     HttpRoute& route = routes[i];
-    const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]] + proxies.unreporting_nodes;
+    const uint64_t applied_nodes = proxies.nodes_by_digest[digests[i]];
     const auto& failures = proxies.by_route[route.id];
-    if (is_judged_by_nodes(route, proxies) && applied_nodes > failures.node_count) {
+    if (is_judged_by_nodes(route) && applied_nodes > failures.node_count) {
       route.error.clear();
       route.has_servers = true;
     }
@@ -366,7 +327,6 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
       common.error = "no node runs the proxy: check the node labels panal.ingress and panal.publish";
       common.caused_by = proxies.down_nodes;
     }
-    common.error = find_release_error(route, proxies).value_or(common.error);
     count_route_tasks(store, route, common);
     if (const Service* service = store.service(route.source_id);
         service && route.has_servers && (route.upstreams.empty() || route.is_suspended))
@@ -383,7 +343,6 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }
   note_disabled_services(store, report);
-  note_older_proxies(store.cluster.ingress, proxies, report);
   return report;
 }
 

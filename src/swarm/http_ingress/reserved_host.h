@@ -1,8 +1,8 @@
 // The host name of the web UI, which no route may have. Every proxy gets the keys of the routes'
 // certificates, so a worker could otherwise pose as the web UI. This code does no I/O.
 //
-// The name reaches the nodes as a route source without routing labels, which older releases ignore. For
-// HTTP-01, it has one route, so that the proxies run and answer the challenge. It redirects to the web UI.
+// The name reaches the nodes as a route source without routing labels. For HTTP-01, it has one route, so that
+// the proxies run and answer the challenge. It redirects to the web UI.
 #pragma once
 #include <span>
 

@@ -9,7 +9,6 @@
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -156,7 +155,7 @@ Result<> check_traefik_routes_fit(const Store& store, const IngressSettings& set
 bool runs_http_ingress(const Node& node) {
   if (wants_closed_ports(node)) return false;
   const auto label = node.spec.labels.find(kHttpIngressLabel);
-  return (label == node.spec.labels.end() || label->second == "yes") && !is_older(node, kRelease8);
+  return label == node.spec.labels.end() || label->second == "yes";
 }
 
 Result<> check_http_ingress_node_label(const Labels& labels) {

@@ -39,8 +39,7 @@ static constexpr std::string_view kServiceRowPrefix = "service/";
 static constexpr std::string_view kCertificateRowPrefix = "certificate/";
 static constexpr std::string_view kHostTaskRowPrefix = "host-task/";
 
-// A release before 0.9.0 would serve Traefik's routers without the middlewares and constraints in its
-// options. The row therefore has either the options or the switch, which is all that such a release reads.
+// The row has either Traefik's options or the switch, because the options imply it.
 HttpIngressRow http_ingress_row(const IngressSettings& settings) {
   IngressSettings sent = settings;
   if (!sent.traefik_labels) sent.traefik_options.clear();

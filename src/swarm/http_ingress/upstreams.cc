@@ -52,21 +52,4 @@ void check_external_route(const RouteSource& source, HttpRoute& route) {
                   " of the host: name the application's port in the label";
 }
 
-bool needs_release16(const HttpRoute& route) {
-  return route.entry_port != 0 || std::ranges::any_of(route.middlewares, [](const Middleware& step) {
-           const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
-           return auth && auth->names_site;
-         });
-}
-
-bool needs_release15(const HttpRoute& route) {
-  return is_external(route) || std::ranges::any_of(route.middlewares, [](const Middleware& step) {
-           const auto* list = std::get_if<middleware::AllowList>(&step);
-           const auto* strip = std::get_if<middleware::StripPrefix>(&step);
-           const auto* auth = std::get_if<middleware::ForwardAuth>(&step);
-           return (list && list->depth > 0) || (strip && !strip->regex.empty()) ||
-                  (auth && auth->source_id.empty());
-         });
-}
-
 }  // namespace panal

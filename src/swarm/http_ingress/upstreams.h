@@ -23,8 +23,5 @@ inline bool is_external(const HttpRoute& route) {
 }
 // Sets the error of an external route that an image may have defined, or that leads back to the proxy.
 void check_external_route(const RouteSource& source, HttpRoute& route);
-// These return true if a proxy before 0.16.0 or 0.15.0 does not serve the route.
-bool needs_release16(const HttpRoute& route);
-bool needs_release15(const HttpRoute& route);
 
 }  // namespace panal

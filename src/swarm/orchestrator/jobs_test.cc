@@ -1,5 +1,4 @@
 #include "swarm/orchestrator/jobs.h"
-#include "swarm/spec/feature_gates.h"
 
 #include "swarm/testing/fake_cluster_test.h"
 
@@ -111,23 +110,6 @@ TEST_CASE("a job's task on a drained node restarts on another node") {
   c.settle();
   REQUIRE(c.running(id).size() == 1);
   CHECK(c.running(id)[0].node_id != node);
-}
-
-TEST_CASE("jobs are rejected while a manager's release does not support them") {
-  Cluster c;
-  Node n = c.add_node("a");
-  n.spec.role = NodeRole::kManager;
-  for (const auto& [release, is_supported] : std::map<std::string, bool>{{"0.3.0", false},
-                                                                         {"0.1.0", false},
-                                                                         {"0.4.0", true},
-                                                                         {"0.10.0", true},
-                                                                         {"1.0.0", true},
-                                                                         {"", true}}) {
-    CAPTURE(release);
-    n.description.engine_version = release;
-    c.put(Kind::kNode, n);
-    CHECK(check_managers_support(c.store, "jobs").has_value() == is_supported);
-  }
 }
 
 }  // namespace panal

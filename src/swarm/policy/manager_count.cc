@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -33,17 +32,16 @@ Result<bool> parse_manager_candidate(const Labels& node_labels) {
 }
 
 // A worker that still has a Raft ID was demoted and has not left the Raft group yet.
-static bool can_promote(const Store& store, const Node& node) {
+static bool can_promote(const Node& node) {
   return parse_manager_candidate(node.spec.labels).value_or(false) && node.spec.role == NodeRole::kWorker &&
-         node.raft_id == 0 && node.state == NodeState::kReady &&
-         check_manager_release(store, node.description.hostname, node.description.engine_version);
+         node.raft_id == 0 && node.state == NodeState::kReady;
 }
 
 // Returns the candidate that runs the smallest number of tasks.
 static const Node* choose_candidate(const Draft& draft) {
   const Node* best = nullptr;
   for (const auto& [id, node] : draft.base.nodes) {
-    if (!can_promote(draft.base, node)) continue;
+    if (!can_promote(node)) continue;
     if (!best || draft.inventory.task_count_on(id) < draft.inventory.task_count_on(best->meta.id))
       best = &node;
   }

@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include "model/device_labels.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -159,23 +158,6 @@ TEST_CASE("devices: a global service follows the devices, and a running task sur
   add_node_with_devices(c, "laptop");
   c.settle();
   CHECK(c.running(id).size() == 2);
-}
-
-TEST_CASE("devices: older releases get no such task and cannot manage such a service") {
-  test::Cluster c;
-  Node old = c.add_node("old");
-  old.description.engine_version = "0.6.2";
-  old.description.device_offer = test_offer();
-  c.put(Kind::kNode, old);
-  const ServiceSpec spec = spec_with_device(c, "app", "/dev/stick");
-  CHECK(check_managers_support(c.store, spec));
-  const std::string id = c.add_service(spec);
-  c.settle();
-  CHECK(c.tasks(id).at(0).status.error.contains("runs Panal 0.6.2"));
-  CHECK(!check_manager_release(c.store, "old", "0.6.2"));
-  old.spec.role = NodeRole::kManager;
-  c.put(Kind::kNode, old);
-  CHECK(!check_managers_support(c.store, spec));
 }
 
 }  // namespace panal

@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "swarm/spec/feature_gates.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -55,25 +54,6 @@ TEST_CASE("tasks are scheduled on nodes with their resources, or stay pending") 
   }
   CHECK(waiting == 1);
   CHECK(names == std::set<std::string>{"A", "B"});
-}
-
-TEST_CASE("a node with an older release gets no task that it does not support") {
-  test::Cluster c;
-  c.add_node("old");
-  Node old = c.store.nodes["old"];
-  old.description.engine_version = "0.2.0";
-  old.spec.role = NodeRole::kManager;
-  c.put(Kind::kNode, old);
-  ClusterTask t;
-  CHECK(supports_task(old, t));
-  t.spec.networks = {{"host", {}}};
-  CHECK(!supports_task(old, t));
-  CHECK(supports_task(c.add_node("new"), t));
-  ServiceSpec spec;
-  CHECK(check_managers_support(c.store, spec).has_value());
-  spec.task.container.oom_score_adj = 5;
-  CHECK(check_managers_support(c.store, spec).error().message ==
-        "old runs Panal 0.2.0, which does not support OomScoreAdj: upgrade it first");
 }
 
 TEST_CASE("a generic resource can be reserved by its name") {

@@ -6,7 +6,6 @@
 #include "model/cluster_state.h"
 #include "model/stack.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/volumes/mounts.h"
 
@@ -209,8 +208,7 @@ bool is_separate_volume(const Store& store, const VolumeLocation& location, cons
 }
 
 bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task) {
-  return !reports.has_reported(node.meta.id) && !is_older(node, kRelease13) &&
-         satisfies_placement(task.spec, node);
+  return !reports.has_reported(node.meta.id) && satisfies_placement(task.spec, node);
 }
 
 bool was_never_accepted(const ClusterTask& task) {

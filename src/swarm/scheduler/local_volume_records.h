@@ -41,8 +41,7 @@ bool keeps_own_volume(const Store& store, const Service& other, const std::strin
 // Whether the location is that of another service's own volume, on a node that the task must not use.
 bool is_separate_volume(const Store& store, const VolumeLocation& location, const ClusterTask& task);
 
-// Whether the node could run the task, and is expected to report its volumes but has not. Older releases
-// never report.
+// Whether the node could run the task, but has not reported its volumes.
 bool is_unchecked_node(const ReportedVolumes& reports, const Node& node, const ClusterTask& task);
 
 // Whether the task was given up before its node had confirmed it, as when that node was already unreachable.

@@ -12,7 +12,6 @@
 #include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/scheduler/volume_plugins.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/volumes/mounts.h"
 
@@ -20,8 +19,8 @@ namespace panal {
 
 std::string_view name_of(ObstacleCode code) {
   static constexpr std::string_view kNames[] = {
-      "down",       "not-ready", "drained",  "paused",   "release", "platform", "constraint",
-      "processors", "memory",    "resource", "replicas", "port",    "device",   "volume-plugin"};
+      "down",   "not-ready", "drained",  "paused", "platform", "constraint",   "processors",
+      "memory", "resource",  "replicas", "port",   "device",   "volume-plugin"};
   return kNames[static_cast<size_t>(code)];
 }
 
@@ -79,7 +78,6 @@ std::vector<Obstacle> PendingDiagnoser::obstacles(const Requirements& requiremen
   const ClusterTask& task = requirements.task;
   std::vector<Obstacle> out;
   if (auto unavailable = availability_obstacle(node)) out.push_back(std::move(*unavailable));
-  if (!supports_task(node, task)) out.push_back({ObstacleCode::kRelease, node.description.engine_version});
   if (!satisfies_placement(requirements.platforms, node))
     out.push_back({ObstacleCode::kPlatform, node_platform(node.description).text()});
   for (const Constraint& constraint : requirements.constraints)

@@ -17,7 +17,6 @@ enum class ObstacleCode {
   kNodeNotReady,
   kNodeDrained,
   kNodePaused,
-  kRelease,
   kPlatform,
   kConstraint,
   kCpus,

@@ -15,7 +15,6 @@ namespace panal {
 // The messages are in the order of SchedulingFilter.
 static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
     "not available for new tasks",
-    "Panal release too old for this service",
     "unsupported platform",
     "scheduling constraints not satisfied",
     "missing plugin",
@@ -140,8 +139,6 @@ std::string describe_failure(const Draft& draft, SchedulingFilter filter, const 
                              const Node& node) {
   const Reservations& reserved = draft.inventory.reservations_on(node.meta.id);
   switch (filter) {
-    case SchedulingFilter::kRelease:
-      return "run Panal " + node.description.engine_version + ", which is too old for this service";
     case SchedulingFilter::kPlatform:
       return "are " + node_platform(node.description).text() + ", which the image does not support";
     case SchedulingFilter::kConstraints:

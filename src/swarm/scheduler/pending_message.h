@@ -14,7 +14,6 @@ namespace panal {
 // The scheduler's filters, in the order in which it applies them.
 enum class SchedulingFilter {
   kAvailability,
-  kRelease,
   kPlatform,
   kConstraints,
   kVolumePlugins,

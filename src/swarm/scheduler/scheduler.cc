@@ -13,7 +13,6 @@
 #include "swarm/scheduler/service_loads.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/held_tasks.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/volumes/task_rules.h"
@@ -322,7 +321,6 @@ class Scheduler {
   // Returns the first filter that rejects the node, or nullopt if it fits. Call cache_requirements() first.
   std::optional<SchedulingFilter> failed_filter(const ClusterTask& task, const Node& node) {
     if (!is_schedulable(node)) return SchedulingFilter::kAvailability;
-    if (!supports_task(node, task)) return SchedulingFilter::kRelease;
     if (!supports_platform(task.spec.placement, node.description)) return SchedulingFilter::kPlatform;
     if (!matches_all(requirements_->constraints, node)) return SchedulingFilter::kConstraints;
     if (find_missing_volume_plugin(task.spec, node)) return SchedulingFilter::kVolumePlugins;

@@ -11,7 +11,6 @@
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/scheduler/shared_volumes.h"
 #include "swarm/scheduler/task_counts.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -248,8 +247,7 @@ void LocalVolumePlacement::add_found_locations(std::vector<std::string> volumes,
 Duration LocalVolumePlacement::report_timeout() const {
   if (!needs_reports_ || draft_.base.nodes.size() == 1) return {};
   const auto is_expected = [this](const auto& entry) {
-    return entry.second.state != NodeState::kDown && !draft_.reported_volumes->has_reported(entry.first) &&
-           !is_older(entry.second, kRelease13);
+    return entry.second.state != NodeState::kDown && !draft_.reported_volumes->has_reported(entry.first);
   };
   return std::ranges::any_of(draft_.base.nodes, is_expected) ? kFirstVolumeReportTimeout : kVolumeReportDelay;
 }

@@ -412,16 +412,9 @@ TEST_CASE("volume affinity: only a service that could leave its data gets a warn
 }
 
 TEST_CASE("volume affinity: the label is validated") {
-  Fixture f;
-  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, ""}}));
-  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "require"}}));
-  CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}).has_value());
-  f.edit_node("b", [](Node& node) {
-    node.spec.role = NodeRole::kManager;
-    node.description.engine_version = "0.7.0";
-  });
-  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}));
-  CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "preferred"}}).has_value());
+  CHECK(!check_volume_affinity({{kVolumeAffinityLabel, ""}}));
+  CHECK(!check_volume_affinity({{kVolumeAffinityLabel, "require"}}));
+  CHECK(check_volume_affinity({{kVolumeAffinityLabel, "required"}}).has_value());
 }
 
 TEST_CASE("volume affinity: a drain and a removal name the data that stays") {

@@ -182,13 +182,9 @@ TEST_CASE("volume affinity: a new service names the nodes that have not reported
   for (const char* node : {"a", "b"}) c.report(node, {});
   Node late = c.store.nodes.at("c");
   late.state = NodeState::kDown;
-  std::string expected;
-  SUBCASE("a node that would report") {
-    expected = "could not check c for earlier data: this node starts with nothing in volume data";
-  }
-  SUBCASE("an older release") { late.description.engine_version = "0.12.0"; }
   c.put(Kind::kNode, late);
-  CHECK(c.deploy().volume_warning == expected);
+  CHECK(c.deploy().volume_warning ==
+        "could not check c for earlier data: this node starts with nothing in volume data");
 }
 
 TEST_CASE("volume affinity: a task that its node never accepted does not count as the first use") {

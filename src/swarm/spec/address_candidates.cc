@@ -6,7 +6,6 @@
 #include "model/cluster_state.h"
 #include "network/subnet.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/rehearsal.h"
 #include "swarm/spec/roaming_label.h"
 
@@ -57,7 +56,7 @@ static const char* find_candidate_obstacle(const Node& node) {
   if (has_roaming_label(node)) return "has the label panal.roaming";
   if (node.description.has_battery && !label)
     return "has a battery and lacks the label panal.floating-address=yes";
-  return is_older(node, kRelease15) ? "runs a release before 0.15.0" : nullptr;
+  return nullptr;
 }
 
 bool may_hold_address(const Node& node, const FloatingAddress& floating) {

@@ -9,12 +9,9 @@ namespace panal {
 
 constexpr const char* kPublishLabel = "panal.publish";
 
-// Returns true if the node has the label with any other value than "yes". Its ports are closed only if
-// check_ports_can_close() passes, too.
+// Returns true if the node has the label with any other value than "yes".
 bool wants_closed_ports(const Node& node);
-// Fails if the node, or a manager that may become the leader, runs a release that ignores the label.
-Result<> check_ports_can_close(const Store& store, const Node& node);
-// Fails if `labels` add or change the label of `node`, and its value is invalid or would be ignored.
-Result<> check_publish_label(const Store& store, const Node& node, const Labels& labels);
+// Fails if `labels` add or change the label of `node`, and its value is invalid.
+Result<> check_publish_label(const Node& node, const Labels& labels);
 
 }  // namespace panal

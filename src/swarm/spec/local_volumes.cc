@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
 
@@ -21,23 +20,11 @@ static std::optional<VolumeAffinity> affinity_in(const Labels& labels) {
   return std::nullopt;
 }
 
-Result<> check_volume_affinity(const Store& store, const Labels& labels) {
-  if (!labels.contains(kVolumeAffinityLabel)) return {};
-  const auto affinity = affinity_in(labels);
-  if (!affinity)
-    return fail(Code::kInvalid, std::string("label ") + kVolumeAffinityLabel + ": invalid value \"" +
-                                    labels.at(kVolumeAffinityLabel) +
-                                    "\": expected preferred, required or none");
-  if (affinity != VolumeAffinity::kRequired) return {};
-  return check_managers_support(store, kRequiredAffinityFeature, kRelease8);
-}
-
-bool uses_required_affinity(const Store& store) {
-  return affinity_in(store.cluster.labels) == VolumeAffinity::kRequired ||
-         std::ranges::any_of(
-             store.indexes.services_by_label(kVolumeAffinityLabel), [&](const std::string& id) {
-               return affinity_in(store.service(id)->spec.labels) == VolumeAffinity::kRequired;
-             });
+Result<> check_volume_affinity(const Labels& labels) {
+  if (!labels.contains(kVolumeAffinityLabel) || affinity_in(labels)) return {};
+  return fail(Code::kInvalid, std::string("label ") + kVolumeAffinityLabel + ": invalid value \"" +
+                                  labels.at(kVolumeAffinityLabel) +
+                                  "\": expected preferred, required or none");
 }
 
 VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec) {

@@ -8,7 +8,6 @@ namespace panal {
 
 // A service label. As a swarm label, it sets the default for all services.
 constexpr const char* kVolumeAffinityLabel = "panal.volume-affinity";
-constexpr const char* kRequiredAffinityFeature = "label panal.volume-affinity=required";
 
 enum class VolumeAffinity {
   kDefault,    // Without the label, the task waits for the volume's node unless a person gives that node up.
@@ -17,10 +16,8 @@ enum class VolumeAffinity {
   kNone,       // The scheduler ignores the volume, and nothing warns about it.
 };
 
-// Fails if the label has an invalid value, or if a manager would ignore `required`.
-Result<> check_volume_affinity(const Store& store, const Labels& labels);
-// Whether the swarm or a service has the label with the value `required`.
-bool uses_required_affinity(const Store& store);
+// Fails if the label has an invalid value.
+Result<> check_volume_affinity(const Labels& labels);
 // Returns the affinity that the labels of the service or the swarm select.
 VolumeAffinity labelled_volume_affinity(const Store& store, const ServiceSpec& spec);
 // Returns the affinity that applies to the service. It is kNone unless the service has a single replica,

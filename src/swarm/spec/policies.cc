@@ -8,7 +8,6 @@
 #include "model/container.h"
 #include "model/device_labels.h"
 #include "model/port_check_label.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/volumes/mounts.h"
@@ -273,26 +272,23 @@ static Result<> check_label_names(const ServiceSpec& spec) {
 }
 
 // Runs the checks of check_policies() on one spec, without tolerating any error.
-static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec) {
+static Result<> check_spec_policies(const ServiceSpec& spec) {
   TRYV(requested_devices(spec));
   TRYV(wants_read_api(spec.labels));
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
   TRYV(validate_port_check_label(spec.labels));
   TRYV(validate_port_check_label(spec.task.container.labels));
-  TRYV(check_volume_affinity(store, spec.labels));
+  TRYV(check_volume_affinity(spec.labels));
   TRYV(check_api_label_spelling(spec.labels));
   if (!spec.labels.contains(kApiLabel)) TRYV(check_api_label_spelling(spec.task.container.labels));
-  for (const auto& label : policy_labels())
-    // All policy labels came with the same release, so checking the first one is enough.
-    if (spec.labels.contains(label)) return check_managers_support(store, "label " + label, kRelease5);
   return {};
 }
 
-Result<> check_policies(const Store& store, const ServiceSpec& spec, const ServiceSpec* before) {
-  auto result = check_spec_policies(store, spec);
+Result<> check_policies(const ServiceSpec& spec, const ServiceSpec* before) {
+  auto result = check_spec_policies(spec);
   if (result || !before) return result;
-  const auto previous_result = check_spec_policies(store, *before);
+  const auto previous_result = check_spec_policies(*before);
   return !previous_result && previous_result.error().message == result.error().message ? Result<>{} : result;
 }
 

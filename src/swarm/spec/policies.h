@@ -62,10 +62,10 @@ struct Policies {
 Result<Policies> parse_policies(const ServiceSpec& spec);
 // Returns the devices that the labels request. Fails with kInvalid if a label is malformed.
 Result<TaskDevices> requested_devices(const ServiceSpec& spec);
-// Validates the labels of a service that is being written. It also rejects misspelled labels, labels that
-// were set on the containers, and labels that a manager does not support. `before` is the current spec, if
-// any. Older releases accepted any label, so an error that `before` already has is tolerated.
-Result<> check_policies(const Store& store, const ServiceSpec& spec, const ServiceSpec* before);
+// Validates the labels of a service that is being written. It also rejects misspelled labels, and labels that
+// were set on the containers. `before` is the current spec, if any. Older releases accepted any label, so an
+// error that `before` already has is tolerated.
+Result<> check_policies(const ServiceSpec& spec, const ServiceSpec* before);
 
 // Returns nullopt unless the service is replicated and has the autoscaling label. It also returns nullopt if
 // any of its policy labels is invalid.

@@ -95,11 +95,10 @@ TEST_CASE("follow-tag") {
 
 static std::string validation_error(const Labels& labels, const Labels& container_labels = {},
                                     bool is_unchanged = false) {
-  Store store;
   ServiceSpec spec;
   spec.labels = labels;
   spec.task.container.labels = container_labels;
-  const auto result = check_policies(store, spec, is_unchanged ? &spec : nullptr);
+  const auto result = check_policies(spec, is_unchanged ? &spec : nullptr);
   return result ? "" : result.error().message;
 }
 
@@ -122,17 +121,6 @@ TEST_CASE("misspelled and misplaced policy labels are rejected") {
 TEST_CASE("an invalid label from an older release does not block other updates") {
   CHECK(!validation_error({{"panal.schedule", "nightly"}}).empty());
   CHECK(validation_error({{"panal.schedule", "nightly"}}, {}, true).empty());
-}
-
-TEST_CASE("a policy label is rejected until every manager supports it") {
-  Store store;
-  store.nodes["a"].spec.role = NodeRole::kManager;
-  store.nodes["a"].description.hostname = "node1";
-  store.nodes["a"].description.engine_version = "0.4.0";
-  const auto result = check_policies(store, labelled_spec("panal.rebalance", "yes"), nullptr);
-  REQUIRE(!result);
-  CHECK(result.error().message ==
-        "node1 runs Panal 0.4.0, which does not support label panal.rebalance: upgrade it first");
 }
 
 }  // namespace panal

@@ -8,19 +8,10 @@
 #include "store/stack_recorder.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/services.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/stacks/home.h"
 #include "swarm/stacks/undo.h"
 
 namespace panal::stacks {
-
-Result<> check_deployments_supported(const Store& store) {
-  return check_managers_support(store, "deployments by the leader", kRelease14);
-}
-
-Result<> check_results_supported(const Store& store) {
-  return check_managers_support(store, "the queue and the results of deployments", kRelease18);
-}
 
 const StackDeployment* find_active_deployment(const Store& store, const std::string& stack) {
   const auto history = store.stacks.find(stack);
@@ -63,7 +54,7 @@ Command begin_deployment(const Context& context, const std::string& stack, const
   command.transition->predecessor = start.predecessor;
   command.transition->plan.restored_revision = start.restored_revision;
   command.transition->project = start.project;
-  if (check_results_supported(context.store)) command.transition->result = DeploymentResult::kOpen;
+  command.transition->result = DeploymentResult::kOpen;
   return command;
 }
 

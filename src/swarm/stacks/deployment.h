@@ -8,10 +8,6 @@ namespace panal::stacks {
 
 using control::Context;
 
-// Fails with kUnsupported while a manager could not carry out a deployment.
-Result<> check_deployments_supported(const Store& store);
-// The same for the queue, for results, and for rollbacks that are deployments.
-Result<> check_results_supported(const Store& store);
 const StackDeployment* find_active_deployment(const Store& store, const std::string& stack);
 // Fails with kConflict if a deployment of the stack is in progress, or if another one than `ticket` is the
 // first in its queue.

@@ -41,7 +41,7 @@ Command DeploymentRunner::observe_stacks(const Context& context, const LeaderFac
       if (last.applied_steps == 0 || last.pending_steps().empty()) observe(history);
     }
   }
-  return !command.empty() && check_deployments_supported(store) ? command : Command();
+  return command;
 }
 
 Command DeploymentRunner::next_command(const Context& context, const LeaderFacts& facts) {

@@ -2,14 +2,9 @@
 
 #include <algorithm>
 
-#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal::stacks {
-
-Result<> check_projects_supported(const Store& store) {
-  return check_managers_support(store, "panal deploy", kRelease19);
-}
 
 ProjectHome make_project_home(const Node& node) {
   return {node.meta.id, node.description.machine_id, node.description.hostname};

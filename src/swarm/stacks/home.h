@@ -5,9 +5,6 @@
 
 namespace panal::stacks {
 
-// Fails with kUnsupported while a manager could not carry out or record a project's deployment.
-Result<> check_projects_supported(const Store& store);
-
 ProjectHome make_project_home(const Node& node);
 // Returns null if the machine is not in the swarm.
 const Node* find_home_node(const Store& store, const ProjectHome& home);

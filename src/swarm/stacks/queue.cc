@@ -16,7 +16,6 @@ static Command make_queue_change(const Context& context, QueueChange change) {
 }
 
 Result<Command> join_queue(const Context& context, const std::string& stack, const std::string& id) {
-  TRYV(check_results_supported(context.store));
   if (const auto history = context.store.stacks.find(stack);
       history != context.store.stacks.end() && history->second.queue.size() >= kMaxQueuedDeployments)
     return fail(Code::kUnavailable,

@@ -10,8 +10,8 @@ using control::Context;
 // A client that has not used its turn within this time has gone.
 constexpr Duration kTurnTimeout = std::chrono::seconds(30);
 
-// Fails with kUnsupported as check_results_supported() does, and with kUnavailable if the queue is full. The
-// command has no effect if it has filled up since, which find_queue_position() shows.
+// Fails with kUnavailable if the queue is full. The command has no effect if it has filled up since, which
+// find_queue_position() shows.
 Result<Command> join_queue(const Context& context, const std::string& stack, const std::string& id);
 Command leave_queue(const Context& context, const std::string& stack, const std::string& id);
 

@@ -159,9 +159,7 @@ class StackRestorer {
     }
     service.registry_auth = recorded.registry_auth;
     // An earlier migration must not run on later data.
-    if (is_job(service.spec.mode) ||
-        (is_one_time_command(history_, recorded) && check_results_supported(store_)))
-      withhold_run(service);
+    if (is_job(service.spec.mode) || is_one_time_command(history_, recorded)) withhold_run(service);
 
     // The allocator has not yet released the ports of the current spec.
     Service allocated = service;

@@ -15,16 +15,7 @@
 
 namespace panal::stacks {
 
-Result<> check_history_is_kept(const Store& store) {
-  const Node* node = find_manager_without_history(store);
-  if (!node) return {};
-  return fail(Code::kUnsupported,
-              fmt::format("{} runs Panal {}, which does not support the history of stacks: upgrade it first",
-                          display_name(*node), node->description.engine_version));
-}
-
 Result<StackHistory> find_stack_history(const Store& store, const std::string& stack) {
-  TRYV(check_history_is_kept(store));
   StackHistory history = stack_history(store, stack);
   if (history.revisions.empty() && history.deployments.empty())
     return fail(Code::kNotFound, "nothing found in stack: " + stack);

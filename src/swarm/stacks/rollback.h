@@ -4,8 +4,6 @@
 
 namespace panal::stacks {
 
-// Fails while a manager runs a release without the history.
-Result<> check_history_is_kept(const Store& store);
 // Fails with kNotFound if the stack has no revision.
 Result<StackHistory> find_stack_history(const Store& store, const std::string& stack);
 // Fails with kNotFound unless the history has the revision.
@@ -21,9 +19,9 @@ Result<Rollback> choose_rollback(const StackHistory& history, std::optional<uint
 // Returns the creation of one of the stack's networks that the revision needs, or an empty command.
 Result<Command> recreate_network(const Context& context, const std::string& stack, uint64_t revision);
 
-// Returns the whole rollback as one command, for its checks and its preview, and for a swarm that fails
-// check_results_supported(). It has no changes if the stack already equals the revision. An object with the
-// name of a removed network, secret or config takes its place, with a warning if the content may differ.
+// Returns the whole rollback as one command, for its checks and its preview. It has no changes if the stack
+// already equals the revision. An object with the name of a removed network, secret or config takes its
+// place, with a warning if the content may differ.
 Result<Command> roll_back_stack(const Context& context, const std::string& stack, const Rollback& rollback,
                                 std::vector<std::string>* warnings = nullptr);
 // Returns the same as the plan of a deployment. An awaited one prunes last, unless containers at home may

@@ -175,7 +175,7 @@ class DeploymentUndo {
   }
 
   // The undo is a single command if nothing remains to be verified, or if the deployment has no result. Its
-  // client then judges the undo, and a manager before 0.18.0 must record the same.
+  // client then judges the undo.
   Result<Command> begin(const RestoreTarget& target) const {
     TRY(Command command, restore(target));
     std::vector<std::string> warnings = warnings_;

@@ -19,8 +19,7 @@ struct FindingQuery {
 // The JSON keys of this type and of the query are part of the protocol between managers.
 struct WorkloadFindings {
   enum class Source {
-    kNone,         // This node is no manager, or no leader has responded.
-    kOlderLeader,  // The leader runs a release that collects no facts.
+    kNone,  // This node is no manager, or no leader has responded.
     kLeader,
   };
   Source source = Source::kNone;              // not in the JSON

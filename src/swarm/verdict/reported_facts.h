@@ -1,5 +1,5 @@
 // The latest facts of each node, as the leader knows them. They exist only in its memory, and this code does
-// no I/O. A node without an entry is unknown: it runs an older release, or has not reported to this leader.
+// no I/O. A node without an entry is unknown: it has not reported to this leader.
 #pragma once
 #include <set>
 

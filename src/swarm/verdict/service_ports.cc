@@ -6,7 +6,6 @@
 #include "model/port_check_label.h"
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/verdict/other_protocols.h"
 #include "swarm/verdict/release_evidence.h"
 
@@ -103,7 +102,7 @@ bool has_checked_ports(const Store& store, const Service& service) {
 static bool are_listeners_expected(const Store& store, const ReportedFacts& facts, const ClusterTask& task,
                                    WallTime now) {
   const Node& node = *store.node(task.node_id);
-  if (node.state != NodeState::kReady || is_older(node, kRelease13)) return false;
+  if (node.state != NodeState::kReady) return false;
   // Each session begins with a report, and a node without a session is soon marked down.
   if (!facts.is_current(task.node_id)) return true;
   const Duration per_node = kPortReportTimePerNode * static_cast<int64_t>(store.nodes.size());

@@ -8,7 +8,6 @@
 #include "model/stack.h"
 #include "swarm/orchestrator/jobs.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
 
@@ -237,7 +236,7 @@ const ClusterTask* find_unconfirmed_task(const Store& store, const ReportedFacts
     const ClusterTask* task = store.task(id);
     const Node* node = store.node(task->node_id);
     if (should_run(*task) && is_running_healthy(*task) && node && is_node_serving(*node) &&
-        !is_older(*node, kRelease13) && !reported.is_current(task->node_id))
+        !reported.is_current(task->node_id))
       return task;
   }
   return nullptr;

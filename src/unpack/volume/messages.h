@@ -16,7 +16,6 @@ inline constexpr int64_t kVolumeChunkBytes = 128 << 10;
 
 namespace replication {
 
-// Version 2 has added ChunkRequest. Each side works with any version of the other.
 inline constexpr uint64_t kProtocolVersion = 2;
 inline constexpr size_t kMaxLabelBytes = 4096;
 // The maximum number of StagedChunk messages from a receiver. It covers 64 GiB of staged data, and bounds

@@ -33,33 +33,6 @@ static Result<> sync_state_directory(const std::string& path) {
   return {};
 }
 
-namespace {
-
-// A sender before 0.9 overwrites whatever differs in a verification, although its own side may be the damaged
-// one. A newer one first requests the chunk.
-class BlindRepairDetector {
- public:
-  void observe(const Message& message) {
-    if (std::holds_alternative<ChunkRequest>(message)) has_requested_ = true;
-    if (const auto* file = std::get_if<PutFile>(&message)) patched_path_ = file->source;
-    const bool is_content = std::holds_alternative<Data>(message) ||
-                            std::holds_alternative<Staged>(message) || std::holds_alternative<Hole>(message);
-    if (is_content && !has_requested_ && blind_path_.empty()) blind_path_ = patched_path_;
-  }
-  Result<> check() const {
-    if (blind_path_.empty()) return {};
-    return fail(Code::kInvalid, "/" + blind_path_ +
-                                    " differs from the primary, whose release cannot determine which side is "
-                                    "damaged, so the replica keeps it; upgrade the primary's node");
-  }
-
- private:
-  bool has_requested_ = false;
-  std::string patched_path_, blind_path_;
-};
-
-}  // namespace
-
 Replica::Replica(Options options, Fd lock, ConfinedTree tree)
     : options_(std::move(options)),
       lock_(std::move(lock)),
@@ -197,7 +170,7 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   TRYV(staging.list_chunks([&](const Sha256Value& hash) { return channel.send(StagedChunk{hash}); }));
   TRYV(channel.send(EndOfList{}));
   TRYV(channel.flush());
-  if (auto staged = stage_changes(channel, staging, version.version_id); !staged) {
+  if (auto staged = stage_changes(channel, staging); !staged) {
     TRYV(staging.remove_links());
     return staged;
   }
@@ -211,9 +184,8 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   return {};
 }
 
-// Adds the sender's messages to the staging area, up to and including its Commit. `version_id` is that of
-// the current files.
-Result<> Replica::stage_changes(Channel& channel, StagingArea& staging, const std::string& version_id) {
+// Adds the sender's messages to the staging area, up to and including its Commit.
+Result<> Replica::stage_changes(Channel& channel, StagingArea& staging) {
   TRY(Message message, channel.receive());
   // A sender that lacks this replica's version, or that verifies it, first requests the hashes of its files.
   if (std::holds_alternative<ListRequest>(message)) {
@@ -221,13 +193,8 @@ Result<> Replica::stage_changes(Channel& channel, StagingArea& staging, const st
     TRY(message, channel.receive());
   }
   ChunkResponder responder(tree_, options_.checksums);
-  BlindRepairDetector blind_repair;
   for (;;) {
-    blind_repair.observe(message);
-    if (const auto* commit = std::get_if<Commit>(&message)) {
-      if (!version_id.empty() && commit->version_id == version_id) TRYV(blind_repair.check());
-      return staging.add(message);
-    }
+    if (std::holds_alternative<Commit>(message)) return staging.add(message);
     if (const auto* request = std::get_if<ChunkRequest>(&message)) {
       TRY(ChunkResponse response, responder.respond(*request));
       TRYV(channel.send(std::move(response)));

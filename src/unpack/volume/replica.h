@@ -45,7 +45,7 @@ class Replica {
   Result<> apply_journal();
   Result<> prepare_to_receive();
   Result<> stage_and_commit(Channel& channel);
-  Result<> stage_changes(Channel& channel, StagingArea& staging, const std::string& version_id);
+  Result<> stage_changes(Channel& channel, StagingArea& staging);
   Result<> send_listing(Channel& channel);
   void clean_up_after(const Error& error);
 

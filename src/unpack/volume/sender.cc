@@ -63,7 +63,6 @@ class Sender {
   const std::string& state_dir_;
   Channel& channel_;
   std::string receiver_version_;
-  bool serves_chunks_ = false;  // The receiver understands ChunkRequest.
   std::vector<Sha256Value> staged_chunks_;
   SendResult result_;
 };
@@ -91,9 +90,8 @@ Result<> Sender::receive_hello() {
   TRY(const Message first, channel_.receive());
   const auto* hello = std::get_if<Hello>(&first);
   if (!hello) return unexpected_message();
-  if (hello->protocol_version == 0) return unexpected_message();
   // A receiver of a newer release announces a higher protocol version, but still understands this one.
-  serves_chunks_ = hello->protocol_version >= 2;
+  if (hello->protocol_version < kProtocolVersion) return unexpected_message();
   receiver_version_ = hello->version_id;
   for (;;) {
     TRY(const Message message, channel_.receive());
@@ -193,7 +191,6 @@ ChunkVerifier::Options Sender::verifier_options(bool is_same_version) {
   // This includes a kCopy that has had to compare hashes with the same version.
   if (is_same_version) options.policy = Policy::kVerify;
   if (options_.mode == SendOptions::Mode::kVerifyTrustingSender) options.policy = Policy::kTrustSender;
-  if (!serves_chunks_) return options;
   options.ask = [this](const ChunkRequest& request) -> Result<ChunkResponse> {
     TRYV(channel_.send(request));
     TRYV(channel_.flush());

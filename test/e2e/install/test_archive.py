@@ -280,8 +280,6 @@ class HostVariantTest(_SystemCase):
         self.sh("cat > /etc/docker/daemon.json", input='{"labels": ["from=docker"]}').check()
         self.system.install("--replace-docker").check()
         self.assertEqual(self.sh("docker info -f '{{.Labels}}' && docker-compose version --short > /dev/null").check().line, "[from=docker]")
-        self.sh("panal swarm init").check()
-        self.assertIn("allow-backup-get", self.system.api("GET", "/swarm/backup").message)
         self.assertIn("--limit-logs", self.sh("cat /etc/panal/options").out)
         self.sh("panal uninstall --force --purge").check()
         self.assertEqual(self.sh("ls /usr/bin /etc/docker").out.split(), ["/etc/docker:", "daemon.json", "/usr/bin:"])

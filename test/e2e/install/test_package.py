@@ -28,7 +28,7 @@ class PackageTest(_Case):
             sh("panal uninstall --force --purge").check()
 
             sh(install).check()
-            self.assertIn('"allow-backup-get": false', sh("cat /etc/panal/daemon.json").out)
+            self.assertIn('"limit-logs": true', sh("cat /etc/panal/daemon.json").out)
             self.assertIn('"limit-logs": true', sh("cat /etc/panal/daemon.json").out)
             self.assertFails(system.install(), "installed from a Debian package")
             self.assertFails(sh("panal uninstall --force"), "apt remove panal")

@@ -246,7 +246,7 @@ class HostVariantTest(HostCase):
         info = json.loads(self.host.sh("docker -H tcp://127.0.0.1:2375 info -f json").check().out)
         self.assertEqual((info["Labels"], info["LoggingDriver"], info["NoProxy"], info["DefaultAddressPools"][0]["Base"]), (["rack=7"], "local", "example.test", "10.120.0.0/16"))
         self.host.migrate("back").check()
-        self.assertEqual(json.loads(self.host.sh("cat /etc/panal/daemon.json").out), {"allow-backup-get": False})
+        self.assertEqual(json.loads(self.host.sh("cat /etc/panal/daemon.json").out), {})
 
     def test_a_panal_that_is_in_use_is_left_alone(self):
         self.host.sh("cd /root/panal-*/ && ./panal install && panal volume create mine").check()

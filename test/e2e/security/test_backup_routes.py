@@ -4,14 +4,12 @@ import base64
 import json
 import os
 import pathlib
-import signal
 import subprocess
 import tempfile
 import unittest
 
 import lab
 from case import OwnHostCase
-from lab import until
 
 VALUE = b"the value of the secret"
 
@@ -25,18 +23,13 @@ class BackupRoutesTest(OwnHostCase):
             json.dump(settings, file)
         return path
 
-    def test_the_setting_closes_the_get_route(self):
-        self.host.engine_flags = [*self.host.engine_flags, "--config-file", self.configure({})]
+    def test_no_get_request_returns_a_secret(self):
+        self.host.engine_flags = [*self.host.engine_flags, "--config-file", self.configure({"allow-backup-get": True})]
         self.host.restart()
         self.docker("swarm", "init", "--advertise-addr", lab.HOST_ADDRESS).check()
         self.docker("secret", "create", "password", "-", input=VALUE).check()
-        self.assertIn(b"CAKey", self.host.api("GET", "/swarm/backup").expect().body)
-
-        self.configure({"allow-backup-get": False})
-        self.host.run_in("kill", f"-{signal.SIGHUP.value}", str(self.host.engine_pid)).check()
-        until(lambda: self.host.api("GET", "/swarm/backup").status == 403, "the daemon has reloaded its settings")
-        self.assertIn("allow-backup-get", self.host.api("GET", "/v1.41/swarm/backup").message)
-        self.assertEqual([self.host.api(method, path).status for method, path in (("HEAD", "/swarm/backup"), ("GET", "/panal/swarm/backup"))], [403, 404])
+        self.assertIn("use a client of Panal 0.22.0 or later", self.host.api("GET", "/v1.41/swarm/backup").message)
+        self.assertEqual([self.host.api(method, path).status for method, path in (("HEAD", "/swarm/backup"), ("GET", "/panal/swarm/backup"))], [501, 404])
         for path in ("/info", "/swarm", "/nodes", "/secrets", "/secrets/password", "/system/df", "/panal/ingress/settings"):
             body = self.host.api("GET", path).expect().body
             self.assertEqual([text for text in (VALUE, base64.b64encode(VALUE), b"PRIVATE KEY") if text in body], [], path)
@@ -64,10 +57,10 @@ class PackageSettingsTest(unittest.TestCase):
             with open(path) as file:
                 return json.load(file)
 
-    def test_only_a_first_installation_turns_the_get_routes_off(self):
+    def test_only_a_first_installation_limits_the_logs(self):
         with open(os.path.join(lab.REPO, "packaging", "daemon.json")) as file:
             packaged = file.read()
-        self.assertEqual(self.settings_after(packaged, "configure", ""), {"allow-backup-get": False, "limit-logs": True})
-        self.assertEqual(self.settings_after(packaged, "configure", "", has_data=True), {"allow-backup-get": False})
+        self.assertEqual(self.settings_after(packaged, "configure", ""), {"limit-logs": True})
+        self.assertEqual(self.settings_after(packaged, "configure", "", has_data=True), {})
         self.assertEqual(self.settings_after(packaged, "configure", "0.8.2"), {})
         self.assertEqual(self.settings_after('{"debug": true}', "configure", ""), {"debug": True})

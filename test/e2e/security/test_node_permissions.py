@@ -2,6 +2,7 @@
 gets of images."""
 
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -100,7 +101,7 @@ class NodePermissionsTest(OwnClusterCase):
         self.cluster.wait_tasks("web", 1)
         pinned = self.inspect("web")["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
         other = self.cluster.host(1).inspect("alpine", "image")["Id"]
-        find = lambda name: self.call("/panal.Images/Find", worker, name.encode())[0]  # noqa: E731
+        find = lambda name: self.call("/panal.Images/FindVariant", worker, json.dumps({"Reference": name, "Platform": "linux/amd64"}).encode())[0]  # noqa: E731
         self.assertEqual(find(pinned), 0)
         for name in ("alpine", other, other.removeprefix("sha256:")[:12], "alpine@" + other):
             self.assertEqual(find(name), 5, name)

@@ -223,7 +223,7 @@ class LargeVolumeTest(StreamCase):
         # The new primary has no common snapshot with the old one, so they compare hashes.
         set_availability(self.cluster, 1, "active")
         wait_replicated(self.cluster, "files", 1, timeout=1200)
-        backup = self.cluster.host(1).api("GET", "/volumes/files/backup", timeout=1200).expect().body
+        backup = self.cluster.host(1).api("POST", "/panal/volumes/files/backup", timeout=1200).expect().body
         self.assertGreater(len(backup), 10 * file_count)
         print(f"peak memory in MiB: {peaks}; pauses: {pauses}")
         for program, limit in self.max_memory_mib.items():

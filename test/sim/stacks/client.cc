@@ -22,7 +22,7 @@ static DeploymentStep make_step(const Context& context, const StackFile& file, S
   for (const ShopRole dependency : file.dependencies_of(role))
     step.dependencies.push_back(
         {.service = file.services.at(dependency).name, .must_complete = dependency == ShopRole::kMigration});
-  if (stacks::check_results_supported(context.store)) step.service.dependencies = step.dependencies;
+  step.service.dependencies = step.dependencies;
   return step;
 }
 
@@ -105,11 +105,7 @@ Task<Result<>> send_with_retries(SimWorld& world, Operator::Request request,
 }
 
 StackClient::StackClient(Operator& user, std::string id, std::optional<StackFile> file, DeployOptions options)
-    : user_(user),
-      id_(std::move(id)),
-      file_(std::move(file)),
-      options_(options),
-      has_results_(stacks::check_results_supported(user.store).has_value()) {
+    : user_(user), id_(std::move(id)), file_(std::move(file)), options_(options) {
   scope_.spawn(run());
 }
 
@@ -136,13 +132,6 @@ Task<Result<>> StackClient::run_command() {
 }
 
 Task<Result<std::optional<std::string>>> StackClient::wait_for_turn() {
-  if (!has_results_) {
-    is_accepted_ = true;
-    while (stacks::find_active_deployment(user_.store, kShopStack)) CO_TRYV(co_await pause());
-    const auto history = user_.store.stacks.find(kShopStack);
-    co_return history == user_.store.stacks.end() ? "" : history->second.last_deployment_id();
-  }
-
   CO_TRYV(co_await send([this](const Context& context) -> Result<Command> {
     if (stacks::find_queue_position(context.store, kShopStack, id_)) return Command();
     return stacks::join_queue(context, kShopStack, id_);
@@ -202,13 +191,6 @@ Task<Result<>> StackClient::deploy(std::string predecessor) {
 Task<Result<>> StackClient::roll_back(std::string predecessor) {
   CO_TRY(const StackHistory history, stacks::find_stack_history(user_.store, kShopStack));
   CO_TRY(const stacks::Rollback rollback, stacks::choose_rollback(history, std::nullopt));
-  if (!has_results_) {
-    CO_TRYV(co_await send(
-        [&](const Context& context) { return stacks::roll_back_stack(context, kShopStack, rollback); }));
-    own_outcome_ = DeployOutcome::kWritten;
-    co_return Result<>{};
-  }
-
   CO_TRYV(co_await begin(std::move(predecessor), rollback.revision));
   const auto awaited = options_.mode == DeployMode::kWait ? stacks::Awaited::kYes : stacks::Awaited::kNo;
   co_return co_await hand_over(
@@ -227,7 +209,7 @@ Task<Result<>> StackClient::hand_over(std::function<Result<DeploymentPlan>(const
 Task<Result<>> StackClient::follow() {
   while (outcome() == DeployOutcome::kOpen) CO_TRYV(co_await pause());
   has_received_result_ = true;
-  if (!has_results_ || outcome() == DeployOutcome::kSucceeded) co_return Result<>{};
+  if (outcome() == DeployOutcome::kSucceeded) co_return Result<>{};
   co_return co_await send([this](const Context& context) {
     return stacks::acknowledge_deployment(context, kShopStack, id_, Acknowledgment::kReceived);
   });
@@ -274,21 +256,7 @@ DeployOutcome StackClient::outcome() const {
       return DeployOutcome::kSucceeded;
     case DeploymentResult::kRestored:
       return DeployOutcome::kRestored;
-    case DeploymentResult::kFailed:
-      return DeployOutcome::kFailed;
     case DeploymentResult::kSuperseded:
-      return DeployOutcome::kSuperseded;
-    default:
-      break;
-  }
-  switch (deployment->state) {
-    case DeploymentState::kSucceeded:
-      return DeployOutcome::kSucceeded;
-    case DeploymentState::kRolledBack:
-      return DeployOutcome::kUndone;
-    case DeploymentState::kApplied:
-      return DeployOutcome::kWritten;
-    case DeploymentState::kSuperseded:
       return DeployOutcome::kSuperseded;
     default:
       return DeployOutcome::kFailed;

@@ -25,9 +25,6 @@ enum class DeployOutcome {
   kFailed,
   kSuperseded,
   kAbandoned,  // The client has ended before its turn.
-  // While a manager runs the previous release, the swarm does not verify a plain deployment or an undo.
-  kWritten,
-  kUndone,
 };
 
 // Sends a request through the leader. After the loss of the leader, it calls `pause` and repeats the request.
@@ -71,7 +68,6 @@ class StackClient {
   const std::string id_;
   const std::optional<StackFile> file_;
   const DeployOptions options_;
-  const bool has_results_;
   DeployOutcome own_outcome_ = DeployOutcome::kOpen;  // It counts if there is no deployment.
   bool is_accepted_ = false, has_received_result_ = false, is_stopped_ = false;
   Scope scope_;

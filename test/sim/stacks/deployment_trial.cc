@@ -21,24 +21,6 @@ std::vector<SimNode*> find_active_nodes(const Operator& user) {
   return nodes;
 }
 
-// Lets a node run the previous release in some seeds, and returns it.
-SimNode* draw_older_node(Operator& user, Random& random) {
-  if (!random.chance(0.3)) return nullptr;
-  const NodeRole role = random.chance(0.3) ? NodeRole::kManager : NodeRole::kWorker;
-  std::vector<SimNode*> nodes = find_active_nodes(user);
-  std::erase_if(nodes, [role](const SimNode* node) { return node->role() != role; });
-  if (nodes.empty()) return nullptr;
-  SimNode* node = random.pick(nodes);
-  node->machine->run_previous_release();
-  const std::string version = node->process->executor.describe().engine_version;
-  const auto is_reported = [&] {
-    const bool is_stored = user.store.node(node->node_id())->description.engine_version == version;
-    return is_stored ? "" : "a node does not report its release";
-  };
-  user.wait_for(is_reported, kTrialWaitLimit);
-  return node;
-}
-
 class DeploymentTrial {
   using enum ShopRole;
   using enum DeployOutcome;
@@ -50,18 +32,15 @@ class DeploymentTrial {
       : user_(user),
         world_(user.world),
         random_(random),
-        older_node_(draw_older_node(user, random_)),
-        has_results_(!older_node_ || older_node_->role() == NodeRole::kWorker),
-        releases_(random_.fork(1), has_results_ ? Releases::Managers::kCurrent : Releases::Managers::kMixed),
+        releases_(random_.fork(1)),
         containers_(world_, user.store),
-        results_(user, containers_, has_results_),
+        results_(user, containers_),
         disturbances_(user, containers_, results_, random_.fork(2),
                       std::bind_front(&DeploymentTrial::note, this)),
         working_(results_.working) {}
 
   std::vector<std::string> run() && {
     world_.note("---- deployments");
-    if (older_node_) note("a " + std::string(name_of(older_node_->role())) + " runs the previous release");
     create_stack();
     if (can_continue()) run_scenario();
     if (can_continue() && !run_last_scenario()) run_scenario();
@@ -84,8 +63,8 @@ class DeploymentTrial {
     if (roll < 43) return fail_without_undo();
     if (roll < 60) return roll_back_sound_release();
     if (roll < 68) return remove_and_deploy();
-    if (roll < 80 && has_results_) return queue_releases();
-    if (roll < 84 && has_results_ && working_.has(kMigration)) return exceed_timeout();
+    if (roll < 80) return queue_releases();
+    if (roll < 84 && working_.has(kMigration)) return exceed_timeout();
     deploy_sound_release(releases_.next(working_));
   }
 
@@ -93,7 +72,6 @@ class DeploymentTrial {
   bool run_last_scenario() {
     const uint64_t roll = random_.below(100);
     const bool waits_for_data = working_.layout.data && !working_.layout.web_dependencies.empty();
-    if (!has_results_) return false;
     if (roll < 20 && waits_for_data)
       refuse_newer_data();
     else if (roll >= 20 && roll < 35 && working_.has(kWorker))
@@ -107,9 +85,7 @@ class DeploymentTrial {
 
   // ---- Rounds
 
-  DeployMode draw_plain_mode() {
-    return has_results_ && random_.chance(0.6) ? DeployMode::kWait : DeployMode::kDetach;
-  }
+  DeployMode draw_plain_mode() { return random_.chance(0.6) ? DeployMode::kWait : DeployMode::kDetach; }
   DeployMode draw_mode() { return random_.chance(0.5) ? DeployMode::kAtomic : draw_plain_mode(); }
   DeployOptions draw_options(DeployMode mode) {
     return {.mode = mode,
@@ -119,9 +95,8 @@ class DeploymentTrial {
 
   Submission& begin_round(Submission submission) {
     containers_.begin_round();
-    if (has_results_ || !submission.is_rollback)
-      containers_.expect_order(submission.file,
-                               submission.is_rollback ? Direction::kRestored : Direction::kForward);
+    containers_.expect_order(submission.file,
+                             submission.is_rollback ? Direction::kRestored : Direction::kForward);
     return results_.submit(std::move(submission));
   }
 
@@ -147,11 +122,9 @@ class DeploymentTrial {
   }
 
   void create_stack() {
-    std::vector<SimNode*> nodes = find_active_nodes(user_);
+    const std::vector<SimNode*> nodes = find_active_nodes(user_);
     worker_node_ = random_.pick(nodes);
-    // Neither a manager nor a node of the previous release keeps a second writer away.
-    if (!has_results_) std::erase(nodes, older_node_);
-    const SimNode* data_node = older_node_ && has_results_ ? older_node_ : random_.pick(nodes);
+    const SimNode* data_node = random_.pick(nodes);
     const StackFile file = releases_.first(user_.store.node(data_node->node_id())->description.hostname);
     if (file.has(kWorker)) set_worker_label("yes");
     if (random_.chance(0.06)) undo_first_release(file);
@@ -216,7 +189,7 @@ class DeploymentTrial {
     // The service that has failed goes back at once if a migration is still running.
     const bool may_migrate_beside_web =
         working_.has(kMigration) && std::ranges::count(working_.layout.web_dependencies, kMigration) == 0;
-    if (has_results_ && !may_migrate_beside_web)
+    if (!may_migrate_beside_web)
       containers_.expect_order(working_, Direction::kRestored);
     else if (!is_intact_)
       containers_.ignore_order();  // The undo may start an image that the broken file has too.
@@ -227,7 +200,7 @@ class DeploymentTrial {
   }
 
   void fail_without_undo() {
-    if (!has_results_ || random_.chance(0.3)) return undo_after_plain_failure();
+    if (random_.chance(0.3)) return undo_after_plain_failure();
     ShopRole broken = kWeb;
     Submission& submission = begin_round(draw_broken_release(draw_plain_mode(), Changes::kNoMode, broken));
     const StackFile file = submission.file;
@@ -273,12 +246,9 @@ class DeploymentTrial {
                  .options = draw_options(draw_plain_mode()),
                  .expected = {kFailed},
                  .failing_service = web});
-    // Without a result, only a paused update shows the failure, and a new leader may miss the monitor period.
-    if (has_results_) disturbances_.inject();
+    disturbances_.inject();
     end_round();
     const auto has_failed = [&]() -> std::string {
-      if (!has_results_ && !is_rollout_paused(**control::find_service(user_.store, web)))
-        return "an update does not pause";
       const std::string idle = containers_.find_idle_server(file, kDatabase);
       return idle.empty() ? containers_.find_unfinished_migration(file, MonoTime()) : idle;
     };
@@ -460,8 +430,6 @@ class DeploymentTrial {
   Operator& user_;
   SimWorld& world_;
   Random random_;
-  SimNode* const older_node_;  // may be null
-  const bool has_results_;
   const SimNode* worker_node_ = nullptr;
   Releases releases_;
   ContainerChecker containers_;

@@ -23,8 +23,7 @@ StackFile Releases::first(const std::string& data_hostname) {
   StackLayout& layout = file.layout;
   if (random_.chance(0.65)) {
     layout.data = draw_data_mount(random_);
-    if (layout.data->type == "bind" || managers_ == Managers::kMixed || random_.chance(0.3))
-      layout.data_hostname = data_hostname;
+    if (layout.data->type == "bind" || random_.chance(0.3)) layout.data_hostname = data_hostname;
   }
   file.services = {{kDatabase, {"shop_db", "database-1:0"}},
                    {kFiles, {"shop_files", "app:0", 0}},
@@ -35,12 +34,12 @@ StackFile Releases::first(const std::string& data_hostname) {
         .name = "shop_migrate",
         .image = "batch:0",
         .restart = random_.chance(0.5) ? RestartCondition::kNone : RestartCondition::kOnFailure,
-        .is_job = managers_ == Managers::kMixed || random_.chance(0.4)};
+        .is_job = random_.chance(0.4)};
     if (random_.chance(0.5)) layout.web_dependencies.push_back(kMigration);
   }
   if (random_.chance(0.5)) file.services[kWorker] = {"shop_worker", "app:0", 1, RestartCondition::kOnFailure};
   if (random_.chance(0.3)) file.services[kExtra] = {"shop_extra", "app:0"};
-  may_listen_late_ = managers_ == Managers::kCurrent && random_.chance(0.4);
+  may_listen_late_ = random_.chance(0.4);
   return file;
 }
 
@@ -81,7 +80,7 @@ StackFile Releases::next(StackFile file, Changes changes) {
 std::string Releases::draw_fault(const StackFile& file, ShopRole role, bool is_new, bool is_awaited) {
   const StackLayout& layout = file.layout;
   if (role == ShopRole::kWeb && (layout.has_route || layout.has_port)) {
-    const bool must_listen = layout.has_route || (!is_new && managers_ == Managers::kCurrent);
+    const bool must_listen = layout.has_route || !is_new;
     if (must_listen && random_.chance(kSilentServerShare)) return "silent";
     if (random_.chance(0.2)) return "misbound";
   }

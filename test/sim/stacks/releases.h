@@ -9,10 +9,8 @@ class Releases {
  public:
   // kOnlyImages changes no name and no mode, and neither adds nor removes a service.
   enum class Changes { kAny, kNoMode, kOnlyImages };
-  // Some features need managers that store the results of deployments.
-  enum class Managers { kCurrent, kMixed };
 
-  Releases(Random random, Managers managers) : random_(random), managers_(managers) {}
+  explicit Releases(Random random) : random_(random) {}
 
   // A database that has to stay on one node gets `data_hostname`.
   StackFile first(const std::string& data_hostname);
@@ -29,7 +27,6 @@ class Releases {
   std::string draw_fault(const StackFile& file, ShopRole role, bool is_new, bool is_awaited);
 
   Random random_;
-  const Managers managers_;
   int version_ = 0;
   bool may_listen_late_ = false;
 };

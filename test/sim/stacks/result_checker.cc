@@ -12,8 +12,8 @@ static constexpr Duration kDeploymentLimit = 10min, kDeploymentAlertLimit = 4min
 static constexpr Duration kLeaderObservationTime = 2s;
 
 static std::string name_outcome(DeployOutcome outcome) {
-  static constexpr const char* kNames[] = {"open",       "succeeded", "restored", "failed",
-                                           "superseded", "abandoned", "written",  "undone"};
+  static constexpr const char* kNames[] = {"open",   "succeeded",  "restored",
+                                           "failed", "superseded", "abandoned"};
   return kNames[static_cast<size_t>(outcome)];
 }
 
@@ -28,12 +28,8 @@ static const std::vector<Problem>* find_problems_listed_after(SimWorld& world, M
                                                                 : nullptr;
 }
 
-ResultChecker::ResultChecker(Operator& user, ContainerChecker& containers, bool has_results)
-    : user_(user),
-      world_(user.world),
-      containers_(containers),
-      has_results_(has_results),
-      on_event_(world_.on_event) {
+ResultChecker::ResultChecker(Operator& user, ContainerChecker& containers)
+    : user_(user), world_(user.world), containers_(containers), on_event_(world_.on_event) {
   world_.on_event = [this](SimNode& node) {
     on_event_(node);
     observe();
@@ -52,11 +48,6 @@ Submission& ResultChecker::submit(Submission submission) {
   world_.note(fmt::format("deployments: {} is a {} {}: {}", id,
                           submission.is_rollback ? "rollback" : "deploy",
                           kFlags[static_cast<size_t>(submission.options.mode)], submission.file.describe()));
-  if (!has_results_) {
-    if (submission.expected.erase(DeployOutcome::kRestored) > 0)
-      submission.expected.insert(DeployOutcome::kUndone);
-    if (submission.options.mode != DeployMode::kAtomic) submission.expected.insert(DeployOutcome::kWritten);
-  }
   if (!submission.is_rollback) containers_.allow_migration(submission.file);
   submission.started = world_.timeline.now;
   submission.is_migration_new = !containers_.has_any_migration_finished();
@@ -132,14 +123,10 @@ std::vector<std::string> ResultChecker::end_round() {
       if (!submission.expected.contains(DeployOutcome::kSucceeded)) unreported = submission.failing_service;
     }
   }
-  if (const Submission& last = round_.back(); last.outcome == DeployOutcome::kWritten && !last.is_rollback &&
-                                              last.expected.contains(DeployOutcome::kSucceeded))
-    user_.wait_for([&] { return containers_.find_unfinished_migration(last.file, last.started); },
-                   kDeploymentLimit);
   // A client's destructor may run the world, which observes the round.
   (void)std::list(std::move(round_));
-  if (unreported && has_results_) wait_for_alert(*unreported, kDeploymentAlertLimit);
-  if (!has_unreceived_failure_ && has_results_) check_no_problem();
+  if (unreported) wait_for_alert(*unreported, kDeploymentAlertLimit);
+  if (!has_unreceived_failure_) check_no_problem();
   return names;
 }
 
@@ -186,7 +173,7 @@ void ResultChecker::settle() {
     return reason.empty() ? "" : "deployments: the stack does not settle: " + reason;
   };
   user_.wait_for(has_settled, kDeploymentLimit);
-  world_.run_for(kLeaderObservationTime + (has_results_ ? 0s : kShopMonitor));
+  world_.run_for(kLeaderObservationTime);
 }
 
 }  // namespace panal::sim

@@ -29,8 +29,7 @@ struct Submission {
 
 class ResultChecker {
  public:
-  // With `has_results` false, a manager runs the previous release.
-  ResultChecker(Operator& user, ContainerChecker& containers, bool has_results);
+  ResultChecker(Operator& user, ContainerChecker& containers);
   ~ResultChecker();
 
   // Returns once the swarm has accepted it. The reference is valid until end_round().
@@ -55,7 +54,6 @@ class ResultChecker {
   Operator& user_;
   SimWorld& world_;
   ContainerChecker& containers_;
-  const bool has_results_;
   std::function<void(SimNode&)> on_event_;  // the world's earlier one
   std::list<Submission> round_;             // in the order of their arrival
   int submitted_ = 0;

@@ -87,7 +87,7 @@ static std::vector<std::string> deployed_names(const Project& project, const Dep
 static Result<Outcome> send_in_parts(const Context& ctx, const Project& project, Turn& turn, StackSteps steps,
                                      DeployOptions options) {
   const Context reader = with_deployment_header(ctx);
-  if (turn.predecessor())
+  if (!turn.ticket().empty())
     options.warn(
         "The stack is too large for one request, so this command sends its parts, and must not be "
         "interrupted");
@@ -105,28 +105,24 @@ static Result<Outcome> send_in_parts(const Context& ctx, const Project& project,
 
   TRY(const bool has_turn, turn.renew());
   if (!has_turn) return fail(Code::kConflict, "another deployment has begun before this one was verified");
-  TRY(const auto verified, deploy_through_leader(reader.client, project.name, turn,
-                                                 {.kept = deployed_names(project, options)}, options));
-  return verified.value_or(outcome);
+  return deploy_through_leader(reader.client, project.name, turn, {.kept = deployed_names(project, options)},
+                               options);
 }
 
 // The steps depend on the stack's current objects, so they are made at the deployment's turn.
 static Result<Outcome> send_stack(const Context& ctx, const Project& project, const DeployOptions& options) {
   const Context reader = with_deployment_header(ctx);
-  for (;;) {
-    Turn turn(reader.client, project.name, options);
-    TRYV(turn.wait());
-    TRY(ProjectSteps made, read_stack_steps(reader, project, options));
-    TRY(const bool has_turn, turn.renew());
-    if (!has_turn)
-      return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
-    if (!turn.predecessor() || !fits_one_request(made.steps))
-      return send_in_parts(ctx, project, turn, std::move(made.steps), options);
-    if (options.atomic != Atomic::kNo && has_removals(made.steps))
-      TRYV(mark_displaced_services(reader, project.name, made.steps, Sender::kLeader));
-    TRY(const auto outcome, deploy_through_leader(reader.client, project.name, turn, made, options));
-    if (outcome) return *outcome;
-  }
+  Turn turn(reader.client, project.name, options);
+  TRYV(turn.wait());
+  TRY(ProjectSteps made, read_stack_steps(reader, project, options));
+  TRY(const bool has_turn, turn.renew());
+  if (!has_turn)
+    return fail(Code::kConflict, "nothing was changed, because a later deployment has taken the turn");
+  if (turn.ticket().empty() || !fits_one_request(made.steps))
+    return send_in_parts(ctx, project, turn, std::move(made.steps), options);
+  if (options.atomic != Atomic::kNo && has_removals(made.steps))
+    TRYV(mark_displaced_services(reader, project.name, made.steps, Sender::kLeader));
+  return deploy_through_leader(reader.client, project.name, turn, made, options);
 }
 
 // Without a result from the leader, the client judges the services that it has deployed or that were

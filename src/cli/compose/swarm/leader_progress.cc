@@ -47,18 +47,12 @@ class LeaderProgress {
     deployment.write_count = steps_.empty() ? deployment.progress.size() : write_count_;
     const bool is_only_written = deployment.is_active() || (!awaits_result() && !is_atomic() &&
                                                             deployment.state == DeploymentState::kApplied);
-    if (awaits_result() && deployment.result != DeploymentResult::kNone)
+    if (awaits_result())
       show_lines(deployment);
     else
       lines_.erase();
     for (const std::string& warning : deployment.warnings) options_.warn(escape_control_characters(warning));
     if (is_only_written) return Outcome{};
-
-    if (deployment.result == DeploymentResult::kNone && !is_atomic())
-      if (const Result<> dependency = check_dependency_rollback(deployment.failure.service); !dependency) {
-        TRY(const int code, to_exit_code(dependency, options_));
-        return Outcome{code};
-      }
     return report_outcome(client_, stack_, deployment, failures_.lines(), options_);
   }
 
@@ -134,7 +128,8 @@ class LeaderProgress {
     if (deployment.is_active() && deployment.applied_steps < write_count_) {
       if (!api_.cancel(deployment.id, /*force=*/false))
         return {};  // It has just ended, or the next poll tries again.
-      (void)api_.acknowledge(deployment.id, Acknowledgment::kReceived);  // An earlier release has no result.
+      // If this request fails, the failure also raises an alert.
+      (void)api_.acknowledge(deployment.id, Acknowledgment::kReceived);
       awaited = "the dependencies of " + steps_[steps_.size() - write_count_ + deployment.applied_steps].name;
     } else if (!deployment.pending.empty()) {
       awaited = deployment.pending.front();
@@ -168,18 +163,6 @@ class LeaderProgress {
     return true;
   }
 
-  // A leader before 0.18.0 does not verify the swarm's rollback of a dependency, but its exit code promises
-  // that the previous version runs.
-  Result<> check_dependency_rollback(const std::string& name) const {
-    using enum client::ServiceInfo::UpdateState;
-    if (name.empty()) return {};
-    const auto service = client_.services().inspect(name);
-    if (!service ||
-        (service->update_state != kRollbackStarted && service->update_state != kRollbackCompleted))
-      return {};
-    return wait_in_deployment(client_, stack_, {name}, cli::WaitGoal::kRunning, options_);
-  }
-
   const client::Client& client_;
   const std::string& stack_;
   const client::StackApi api_;
@@ -199,19 +182,17 @@ class LeaderProgress {
 
 }  // namespace
 
-Result<std::optional<Outcome>> deploy_through_leader(const client::Client& client, const std::string& stack,
-                                                     Turn& turn, const ProjectSteps& made,
-                                                     const DeployOptions& options) {
-  const bool has_ticket = !turn.ticket().empty(), is_awaited = has_ticket && options.wait != WaitMode::kNo;
+Result<Outcome> deploy_through_leader(const client::Client& client, const std::string& stack, Turn& turn,
+                                      const ProjectSteps& made, const DeployOptions& options) {
+  const bool is_awaited = options.wait != WaitMode::kNo;
   JsonObject request{{"Steps", encode_steps(made.steps)},
                      {"Atomic", options.atomic != Atomic::kNo},
-                     {"After", *turn.predecessor()}};
-  if (has_ticket)
-    request.insert({{"Ticket", turn.ticket()},
-                    {"Wait", is_awaited},
-                    {"IgnorePorts", options.ignores_ports},
-                    {"Timeout", options.timeout.count()},
-                    {"Verify", to_json(made.kept)}});
+                     {"After", turn.predecessor()},
+                     {"Ticket", turn.ticket()},
+                     {"Wait", is_awaited},
+                     {"IgnorePorts", options.ignores_ports},
+                     {"Timeout", options.timeout.count()},
+                     {"Verify", to_json(made.kept)}};
   if (!options.project.is_null()) request["Project"] = options.project;
   const size_t service_count = std::ranges::count_if(made.steps, is_service_write) + made.kept.size() +
                                array_at(options.project, {"Release", "Services"}).size();
@@ -219,10 +200,8 @@ Result<std::optional<Outcome>> deploy_through_leader(const client::Client& clien
 
   TRYV(check_is_not_cancelled(options));
   auto accepted = client::StackApi(client, stack).deploy(request, client::StackApi::Mode::kApply);
-  if (!accepted && accepted.error().code == Code::kConflict) {
-    if (!has_ticket) return std::nullopt;
+  if (!accepted && accepted.error().code == Code::kConflict)
     return fail(wrap("nothing was changed, because the turn was lost", accepted.error()));
-  }
   if (!accepted) {
     const auto hinted =
         std::ranges::find_if(made.steps, [](const StackStep& step) { return !step.hint.empty(); });

@@ -41,7 +41,7 @@ class OutcomeReport {
   }
 
  private:
-  // A deployment of an earlier release has only a state.
+  // A deployment that was sent in parts has only a state.
   DeploymentResult result() const {
     if (deployment_.result != DeploymentResult::kNone) return deployment_.result;
     switch (deployment_.state) {

@@ -5,7 +5,7 @@
 
 namespace panal::compose {
 
-// Who carries out the steps. The client does for Docker, for older managers and for a very large stack.
+// Who carries out the steps. The client does for Docker and for a very large stack.
 enum class Sender { kLeader, kClient };
 
 // The plan begins with an entry for each step. A daemon that cannot try them causes a warning. The plan then

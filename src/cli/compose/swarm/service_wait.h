@@ -1,5 +1,5 @@
 // The client's own judge, which waits for several services of a stack at the same time. It serves where the
-// leader has no result: with Docker, with managers before 0.18.0, and between single writes.
+// leader has no result: with Docker, and between single writes.
 #pragma once
 #include "cli/compose/swarm/options.h"
 #include "cli/service/wait_policy.h"

@@ -65,17 +65,14 @@ class SingleWriter {
     for (const StackStep& step : steps_)
       if (step.is_removal() && !step.goes_first) pruned_ids.push_back(step.current->id);
     failures_.poll();
-    TRY(const bool swarm_prunes, api.begin_atomic(id_, pruned_ids));
-    if (!swarm_prunes)
-      options_.warn(
-          "A manager runs a release before 0.12.0, so this command must wait for the result to prune");
+    TRYV(api.begin_atomic(id_, pruned_ids));
     if (const Result<> sent = send(); !sent) {
       // Without this request, the leader rolls back once it has given up on the client.
       if (!api.set_atomic_state(id_, DeploymentState::kFailed, sent.error().message))
         return fail(sent.error());
     } else {
       TRYV(api.set_atomic_state(id_, DeploymentState::kWatching));
-      if (options_.atomic == Atomic::kDetached && swarm_prunes) return Outcome{};
+      if (options_.atomic == Atomic::kDetached) return Outcome{};
       options_.report(kAtomicWaitNotice);
     }
 
@@ -85,7 +82,6 @@ class SingleWriter {
         }));
     for (const StackStep& step : steps_) {
       if (outcome.state != DeploymentState::kSucceeded || !step.is_removal() || step.goes_first) continue;
-      if (!swarm_prunes) TRYV(ignore_not_found(follow_up_.services().remove(step.current->id)));
       options_.report(step.describe());
     }
     for (const std::string& warning : outcome.warnings) options_.warn(escape_control_characters(warning));

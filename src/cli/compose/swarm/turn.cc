@@ -18,12 +18,7 @@ Result<> Turn::join() {
   TRYV(check_is_not_cancelled(options_));
   TRY(place_, api_.join_queue());
   if (place_ || options_.timeout == 0s) return {};
-  return fail(Code::kUnsupported, "--timeout requires Panal 0.18.0 or later on all managers");
-}
-
-Result<> Turn::wait() {
-  TRYV(join());
-  return place_ ? wait_in_queue() : wait_until_idle();
+  return fail(Code::kUnsupported, "the daemon is not Panal, and does not support --timeout");
 }
 
 Result<bool> Turn::renew() {
@@ -49,7 +44,9 @@ void Turn::report_wait(const client::QueuePlace& place) const {
                   place.may_cancel ? " To end it, run: panal stack cancel " + stack_ : "")));
 }
 
-Result<> Turn::wait_in_queue() {
+Result<> Turn::wait() {
+  TRYV(join());
+  if (!place_) return {};
   for (uint64_t reported = 0; place_->ahead > 0;) {
     if (std::exchange(reported, place_->ahead) != place_->ahead) report_wait(*place_);
     const auto place = read_despite_outage([this] { return api_.find_place(place_->id); }, options_);
@@ -61,25 +58,6 @@ Result<> Turn::wait_in_queue() {
   predecessor_ = place_->predecessor;
   started_ = std::chrono::steady_clock::now();
   return {};
-}
-
-Result<> Turn::wait_until_idle() {
-  for (;;) {
-    TRY(const auto list, api_.deployments());
-    if (!list) return {};
-    predecessor_ = list->empty() ? "" : list->back().id;
-    if (list->empty() || !list->back().is_active()) return {};
-    const StackDeployment& active = list->back();
-    const Json self = client_.get("/panal/whoami").value_or(nullptr);
-    report_wait(
-        {.first_user = active.user,
-         .first_since = active.started,
-         .may_cancel = string_at(self, {"Role"}) == "admin" || string_at(self, {"Name"}) == active.user});
-    const auto ended = poll_deployment(api_, *predecessor_, options_, &StackDeployment::is_active);
-    TRYV(check_is_not_cancelled(options_));
-    if (!ended)
-      return fail(wrap("nothing was changed, because another deployment came first", ended.error()));
-  }
 }
 
 }  // namespace panal::compose

@@ -1,5 +1,4 @@
-// A client's turn to deploy a stack. The swarm keeps a queue once all managers run 0.18.0. Before that, the
-// clients wait until the stack is idle, and race.
+// A client's turn to deploy a stack. Docker has no queue, so there every client has the turn at once.
 #pragma once
 #include "cli/compose/swarm/options.h"
 #include "client/stacks.h"
@@ -14,24 +13,21 @@ class Turn {
   Turn(const Turn&) = delete;
   ~Turn() { withdraw(); }
 
-  // Takes a place if the swarm has a queue. Otherwise, it fails if the options have a timeout.
-  Result<> join();
-  // Joins, and waits until no other deployment comes first.
+  // Takes a place if the swarm has a queue, and waits until no other deployment comes first.
   Result<> wait();
   // A turn expires during slow work, such as a registry's lookup. This takes it again, and returns false if
   // another deployment has come in between.
   Result<bool> renew();
-  void withdraw();
   void mark_used() { place_.reset(); }
 
   // Returns the ID of the place, or an empty string.
   std::string ticket() const { return place_ ? place_->id : ""; }
-  // The ID of the last deployment, which may be empty. It is unset if the swarm takes only single writes.
-  const std::optional<std::string>& predecessor() const { return predecessor_; }
+  // The ID of the last deployment, which may be empty.
+  const std::string& predecessor() const { return predecessor_; }
 
  private:
-  Result<> wait_in_queue();
-  Result<> wait_until_idle();
+  Result<> join();
+  void withdraw();
   void report_wait(const client::QueuePlace& place) const;
 
   const client::Client& client_;
@@ -39,7 +35,7 @@ class Turn {
   const client::StackApi api_;
   const DeployOptions& options_;
   std::optional<client::QueuePlace> place_;
-  std::optional<std::string> predecessor_;
+  std::string predecessor_;
   MonoTime started_;  // of the turn
 };
 

@@ -5,6 +5,7 @@
 #include "cli/command/session.h"
 #include "cli/files/user_files.h"
 #include "cli/terminal/stdio.h"
+#include "model/release.h"
 
 namespace panal::cli {
 
@@ -43,15 +44,12 @@ static Result<client::NodeUpgradeInfo> await_idle_node(const client::Client& cli
 
 Result<NodeUpgrade> NodeUpgrade::plan(const client::Client& client, const client::NodeInfo& node,
                                       std::span<const ReleaseFile> releases) {
+  TRYV(check_peer_release("it", node.engine_version));
   auto status = client.nodes().inspect_upgrade(node.id);
   if (is_busy_node(status)) {
     print_error("Waiting for " + node.hostname + (status ? " to finish its upgrade" : " to respond"));
     status = await_idle_node(client, node.id);
   }
-  if (!status && status.error().is(client::kUnknownRoute))
-    return fail(Code::kUnsupported,
-                "this command requires Panal 0.9.2 on the node and on the manager that "
-                "you use; upgrade them by hand once");
   if (!status) return fail(status.error());
   if (status->installation == "other")
     return fail(Code::kUnsupported,

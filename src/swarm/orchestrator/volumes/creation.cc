@@ -9,7 +9,6 @@
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/group.h"
 #include "swarm/scheduler/local_volume_records.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/held_tasks.h"
 #include "swarm/volumes/failover_candidates.h"
 #include "swarm/volumes/transitions.h"
@@ -63,16 +62,6 @@ static std::string suggest_empty_volume(const ClusterVolume& volume) {
   return "to start with an empty volume on another node, run: panal volume move " + volume.name;
 }
 
-// Makes the volume wait, because a node with an older release may have a local volume of the same name. That
-// node can neither create the volume nor report whether it still has the local one.
-static void wait_for_upgrade(const VolumeGroup& group, ClusterVolume& volume, const Node& node) {
-  volume.wait_reason = "a local volume named " + volume.name + " may have data on " + display_name(node) +
-                       ", which runs Panal " + node.description.engine_version +
-                       ": upgrade that node and run: panal volume adopt " + volume.name + "; " +
-                       suggest_empty_volume(volume);
-  group.wait_for_nodes();
-}
-
 // Returns why the volume must not be created empty, or an empty string. After the swarm was restored from a
 // backup, the nodes have copies of the volumes that are newer than that backup.
 static std::string explain_unlisted_copy(const VolumeGroup& group, const ClusterVolume& volume) {
@@ -95,7 +84,7 @@ static std::string explain_unlisted_copy(const VolumeGroup& group, const Cluster
 static const Node* find_awaited_node(const VolumeGroup& group) {
   for (const auto& [id, node] : group.draft.base.nodes) {
     const Duration remaining = group.observations.time_to_report(id);
-    if (remaining <= 0s || group.is_lost(id) || is_older(node, kRelease9)) continue;
+    if (remaining <= 0s || group.is_lost(id)) continue;
     group.wake_after(std::min<Duration>(remaining, 1s));
     return &node;
   }
@@ -124,7 +113,6 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
 
   const Node* namesake = find_local_namesake(group, volume);
   if (needs_other_node(group, volume)) {
-    if (namesake && is_older(*namesake, kRelease8)) return wait_for_upgrade(group, volume, *namesake);
     if (const Node* awaited = volume.primary.empty() ? find_awaited_node(group) : nullptr) {
       volume.wait_reason = "waiting for " + display_name(*awaited) + " to report its volumes";
       return group.wait_for_nodes();

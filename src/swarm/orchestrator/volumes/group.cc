@@ -5,7 +5,6 @@
 #include "base/backoff.h"
 #include "model/cluster_state.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/feature_gates.h"
 
 namespace panal {
 
@@ -57,10 +56,7 @@ bool VolumeGroup::is_lost(const std::string& node_id) const {
 }
 
 bool VolumeGroup::is_eligible(const Node& node) const {
-  // Releases before 0.8.0 do not support cluster volumes.
-  if (node.spec.availability == Availability::kDrain || is_older(node, kRelease8)) return false;
-  const auto has_size = [](const ClusterVolume& volume) { return volume.options.size_bytes != 0; };
-  if (is_older(node, kRelease9) && std::ranges::any_of(volumes, has_size)) return false;
+  if (node.spec.availability == Availability::kDrain) return false;
   // The placement of a stopped service or a finished job counts only if no service is active.
   return std::ranges::all_of(
       active_services.empty() ? services : active_services,
@@ -68,8 +64,8 @@ bool VolumeGroup::is_eligible(const Node& node) const {
 }
 
 bool VolumeGroup::may_hold_replica(const ClusterVolume& volume, const Node& node) const {
-  return is_eligible(node) || (node.spec.availability != Availability::kDrain && !is_older(node, kRelease8) &&
-                               accepts_replica(node, volume.name));
+  return is_eligible(node) ||
+         (node.spec.availability != Availability::kDrain && accepts_replica(node, volume.name));
 }
 
 // Frees what the services' tasks hold on the node, and then claims it for their successors one by one,

@@ -4,7 +4,6 @@
 
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/group.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/options.h"
 
 namespace panal {
@@ -52,11 +51,7 @@ static void create_missing_volumes(Draft& draft, const Service& service, std::se
   for (const Mount& mount : service.spec.task.container.mounts) {
     if (!is_cluster_mount(draft.base, mount) || draft.base.volume_by_name(mount.source)) continue;
     auto volume = make_volume(mount.source, mount.volume_labels, mount.driver_options);
-    // A volume is skipped if its options are invalid, if a manager is too old for cluster volumes, or if this
-    // pass has already created it.
-    if (!volume || !check_managers_support(draft.base, kClusterVolumesFeature, kRelease8) ||
-        !created.insert(mount.source).second)
-      continue;
+    if (!volume || !created.insert(mount.source).second) continue;
     volume->meta.id = draft.new_id();
     draft.put(std::move(*volume));
   }
@@ -100,14 +95,6 @@ static void update_members(const VolumeGroup& group, ClusterVolume& volume) {
   });
 }
 
-// Whether the store has no other volume. The last record is never deleted. It keeps managers before 0.8.0 out
-// of the swarm, which could not decode the writes of volumes that are still in the Raft log.
-static bool is_last_record(const Draft& draft, const std::string& volume_id) {
-  return std::ranges::none_of(draft.base.volumes, [&](const auto& entry) {
-    return entry.first != volume_id && draft.volume(entry.first);
-  });
-}
-
 // Deletes the record of a removed volume once it is no longer needed. Such a volume is alone in its group.
 static void reconcile_removal(VolumeGroup& group) {
   ClusterVolume& volume = group.volumes.front();
@@ -120,7 +107,7 @@ static void reconcile_removal(VolumeGroup& group) {
       !volume.last_result.error.empty() &&
       !group.draft.has_elapsed(group.subject(), volume.last_result.time, kResultRetention);
   // The record stays until every retired node has deleted its copy, because it is their order to do so.
-  if (volume.retired.empty() && !is_result_needed && !is_last_record(group.draft, volume.meta.id))
+  if (volume.retired.empty() && !is_result_needed)
     group.draft.erase_volume(volume.meta.id);
   else
     group.write_changes();

@@ -6,7 +6,6 @@
 #include "swarm/control/services.h"
 #include "swarm/control/volumes.h"
 #include "swarm/scheduler/local_volume_records.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/testing/volume_cluster_test.h"
 #include "swarm/volumes/summary.h"
 #include "swarm/volumes/task_rules.h"
@@ -232,20 +231,10 @@ TEST_CASE("cluster volumes: the times in a report are bounded") {
 TEST_CASE("cluster volumes: only a user creates an empty volume while a local one may have the data") {
   VolumeCluster c;
   c.leave_local_volume();
-  std::string expected;
-  SUBCASE("its node is down") {
-    c.lose("a");
-    expected = "is waiting for a, which is down";
-  }
-  SUBCASE("its node runs an older release") {
-    Node node = c.store.nodes.at("a");
-    node.description.engine_version = "0.7.0";
-    c.put(Kind::kNode, node);
-    expected = "may have data on a, which runs Panal 0.7.0";
-  }
+  c.lose("a");
   c.submit(c.create_command());
   c.pass(1h);
-  CHECK(c.task_message().contains(expected));
+  CHECK(c.task_message().contains("is waiting for a, which is down"));
   CHECK(c.task_message().ends_with("panal volume move data"));
   c.submit(control::move_volume(c.context(), "data", "c"));
   c.report_operation(OperationState::kDone, {});
@@ -320,26 +309,9 @@ TEST_CASE("cluster volumes: a service that could have two writers or hide local 
     c.add_service(other);
     expected = "panal volume adopt data";
   }
-  SUBCASE("an older manager") {
-    Node node = c.store.nodes.at("c");
-    node.spec.role = NodeRole::kManager;
-    node.description.engine_version = "0.7.0";
-    c.put(Kind::kNode, node);
-    expected = "does not support cluster volumes";
-  }
   const auto command = c.create_command();
   REQUIRE(!command);
   CHECK(command.error().message.contains(expected));
-}
-
-TEST_CASE("cluster volumes: a task that fits only an older node names its release") {
-  VolumeCluster c;
-  Node node = c.store.nodes.at("c");
-  node.description.engine_version = "0.7.0";
-  c.put(Kind::kNode, node);
-  c.spec.task.placement.constraints = {"node.hostname==c"};
-  c.submit(c.create_command());
-  CHECK(c.task_message().contains("runs Panal 0.7.0"));
 }
 
 TEST_CASE("cluster volumes: an adoption restarts the tasks of the local volume") {
@@ -362,7 +334,6 @@ TEST_CASE(
   Store restored;
   builder.swap_into(restored);
   CHECK(*restored.volume_by_name("data") == c.volume());
-  CHECK(!check_manager_release(restored, "old", "0.7.0"));
 
   CHECK(control::remove_volume(c.context(), "data").error().message.contains("service db"));
   c.submit(control::remove_service(c.context(), "db"));
@@ -374,9 +345,6 @@ TEST_CASE(
     c.observations.record_report(node, {.volumes = {{.volume_id = id}}}, c.mono());
     c.run();
   }
-  CHECK(member_nodes(*c.store.volume(id)).empty());
-  CHECK(!check_manager_release(c.store, "old", "0.7.0"));
-  c.submit(control::create_volume(c.context(), {.name = "data"}));
   CHECK(!c.store.volume(id));
 }
 

@@ -1,7 +1,6 @@
 // Tests the start and the end of a volume's life: its options, its creation and its delayed removal.
 #include "swarm/control/nodes.h"
 #include "swarm/control/service_volumes.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/testing/volume_cluster_test.h"
 #include "swarm/volumes/options.h"
 
@@ -26,12 +25,6 @@ struct RemovalCluster : test::VolumeCluster {
     reports[node].free_bytes = percent * 1'000'000'000;
     send(node);
   }
-  void downgrade(const std::string& id, NodeRole role) {
-    edit_node(id, [role](Node& node) {
-      node.spec.role = role;
-      node.description.engine_version = "0.8.2";
-    });
-  }
 };
 
 }  // namespace
@@ -42,7 +35,6 @@ TEST_CASE("volume removal: the nodes keep their roles for seven days") {
   const std::string id = c.remove_data();
   CHECK(!c.store.volume_by_name("data"));
   CHECK(c.store.volume(id)->options == VolumeOptions{});
-  CHECK(!check_manager_release(c.store, "old", "0.8.2"));
   CHECK(control::replica_warning(c.store, c.spec).starts_with("volume data starts empty"));
   c.mount().source = c.store.volume(id)->name;
   CHECK(c.create_command().error().message.contains("panal volume undelete"));
@@ -56,7 +48,6 @@ TEST_CASE("volume removal: the nodes keep their roles for seven days") {
   c.pass(30 * 24h + 1s);
   CHECK(c.store.volume(id)->is_removed);
   CHECK(!control::undelete_volume(c.context(), "data", ""));
-  CHECK(check_manager_release(c.store, "old", "0.8.2").has_value());
 }
 
 TEST_CASE("volume removal: an undeleted volume has its data and its options") {
@@ -127,27 +118,6 @@ TEST_CASE("volume removal: a removed volume gives way to a replica, and does not
   c.remove_data();
   c.lose("a");
   CHECK(control::remove_node(c.context(), "a", control::NodeRemoval::kIfDown).has_value());
-}
-
-TEST_CASE("volume removal: only an older manager makes it immediate") {
-  for (const NodeRole role : {NodeRole::kWorker, NodeRole::kManager}) {
-    RemovalCluster c;
-    c.deploy();
-    c.downgrade("b", role);
-    CHECK(c.store.volume(c.remove_data())->is_removed == (role == NodeRole::kManager));
-  }
-}
-
-TEST_CASE("volume creation: new options need nodes that know them") {
-  RemovalCluster c;
-  const auto create = [&](const Labels& options) {
-    return control::create_volume(c.context(), {.name = "data", .options = options});
-  };
-  c.downgrade("c", NodeRole::kWorker);
-  CHECK(create({{"size", "1g"}}).error().message.contains("c runs Panal 0.8.2"));
-  CHECK(create({{"max-lag", "1h"}}).has_value());
-  c.downgrade("c", NodeRole::kManager);
-  CHECK(create({{"max-lag", "1h"}}).error().message.contains("max-lag"));
 }
 
 TEST_CASE("volume creation: only a stored schedule may exceed the limit of snapshots") {

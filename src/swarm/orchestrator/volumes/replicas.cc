@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/group.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/declared_options.h"
 #include "swarm/volumes/transitions.h"
 
@@ -150,8 +149,6 @@ static std::pair<int, std::string> find_obstacle(const VolumeGroup& group, const
   if (!group.is_ready(id)) return {2, name + " is down"};
   if (!is_schedulable(node))
     return {2, name + (node.spec.availability == Availability::kDrain ? " is drained" : " is paused")};
-  if (is_older(node, volume.options.size_bytes != 0 ? kRelease9 : kRelease8))
-    return {2, name + " runs Panal " + node.description.engine_version};
   if (!group.may_hold_replica(volume, node)) return {3, name + " cannot run its services"};
   return {0, "the copy on " + name + " has failed: " + find_replica_error(group, volume, id)};
 }
