@@ -319,10 +319,11 @@ class Preparer {
     const bool is_approved = (survey_.claim.may_write && survey_.claim.directory == survey_.directory) ||
                              !replaced_files().empty() || request_.is_followed;
     TRYV(store_.write_claim({survey_.directory, is_approved}));
-    std::vector<std::string> manifests = {content_.manifest};
-    for (const std::string& text : request_.kept_origins)
+    std::vector<std::string> origins = request_.kept_origins, manifests;
+    origins.push_back(out_.release.origin);
+    for (const std::string& text : origins)
       if (const auto origin = decode_json<compose::ReleaseOrigin>(text))
-        manifests.push_back(origin->manifest);
+        manifests.insert(manifests.end(), {origin->manifest, origin->seeds});
     store_.remove_unused_content(manifests, survey_.ledger);
     return {};
   }

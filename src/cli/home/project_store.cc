@@ -89,7 +89,8 @@ bool ProjectStore::is_sent_version(const std::string& path, const std::string& v
 Result<std::string> ProjectStore::add_content(const std::string& content) const {
   std::string digest = sha256_hex(content);
   const std::string path = path_ + "/content/" + digest;
-  if (exists(path)) return digest;
+  // Content that is sent again counts as recent.
+  if (::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0) return digest;
   TRYV(make_dirs(path_ + "/content"));
   TRYV(write_file_atomic(path, content));
   return digest;
