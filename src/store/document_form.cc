@@ -98,13 +98,16 @@ void restore_document_names(DocumentTexts& documents) {
 
 // ---- The form of a swarm
 
+// The first release with objects. The log of an earlier one must replay with the same results.
+static constexpr Release kObjectsRelease = {0, 13, 0};
+
 // A manager that has just joined has not reported its release, and counts as older. A demoted one receives
 // the log for as long as it has a Raft ID.
 static bool all_managers_know_objects(const Store& store) {
   return std::ranges::all_of(store.nodes, [](const auto& entry) {
     const Node& node = entry.second;
     return (node.spec.role != NodeRole::kManager && node.raft_id == 0) ||
-           parse_release(node.description.engine_version) >= kRelease13;
+           parse_release(node.description.engine_version) >= kObjectsRelease;
   });
 }
 
@@ -153,12 +156,12 @@ void replace_objects(Store& store, ObjectTable objects) {
   store.objects_in_documents.clear();
 }
 
-// As in check_manager_release(), an unknown release passes.
+// An unknown release passes.
 static bool promotes_older_node(const Store& store, const Node& node) {
   const Node* before = store.node(node.meta.id);
   const std::string& version = node.description.engine_version;
   return before && before->spec.role != NodeRole::kManager && node.spec.role == NodeRole::kManager &&
-         !version.empty() && parse_release(version) < kRelease13;
+         !version.empty() && parse_release(version) < kObjectsRelease;
 }
 
 // The author of such a command has missed a concurrent one, and decides correctly when it retries.
