@@ -24,7 +24,8 @@ void print_restore_notes(const std::vector<std::string>& notes, size_t first = 0
 void print_restore_plan(const std::string& project, const restore::Status& plan) {
   print_escaped_line(
       plan.position.is_undo
-          ? fmt::format("Project {} stops, and returns to its state from before the restore.", project)
+          ? fmt::format("Project {} stops, and returns to its state from before the restore of backup {}.",
+                        project, plan.backup_id)
           : fmt::format("Project {} stops, and returns to backup {} of {}.", project, plan.backup_id,
                         format_local_rfc3339(plan.backup_time)));
   if (!plan.items.empty()) print_escaped_line("The present data of these mounts is set aside:");

@@ -87,18 +87,23 @@ Task<Result<State>> prepare_restore(const BackupContext& context, std::string pr
   co_return state;
 }
 
+Result<> store_new_restore(ObjectEdit& edit, State state) {
+  TRYV(check_may_begin(edit));
+  TRY(State earlier, find_undoable(edit, state.project));
+  earlier.earlier.clear();
+  if (!earlier.stamp.empty()) state.earlier = {std::move(earlier)};
+  return write_state(edit, std::move(state));
+}
+
 Task<Result<>> begin_restore(const BackupContext& context, State state) {
-  co_return co_await context.objects.edit_all([&state](ObjectEdit& edit) -> Result<> {
-    TRYV(check_may_begin(edit));
-    return write_state(edit, state);
-  });
+  co_return co_await context.objects.edit_all(
+      [&state](ObjectEdit& edit) { return store_new_restore(edit, state); });
 }
 
 static Result<State> turn_back(const ObjectEdit& objects, const std::string& project) {
   TRYV(check_may_begin(objects, project));
-  TRY(State state, read_state(objects, project));
-  if (state.stamp.empty() || (state.position.is_undo && !state.is_active()))
-    return fail(Code::kConflict, "project " + project + " has no restore to undo");
+  TRY(State state, find_undoable(objects, project));
+  if (state.stamp.empty()) return fail(Code::kConflict, "project " + project + " has no restore to undo");
   if (state.position.is_undo) return state;
   state.position = next_position(state.position, Outcome::kUndoRequested);
   state.notes.clear();

@@ -16,6 +16,8 @@ Task<Result<State>> prepare_undo(const BackupContext& context, std::string proje
 // Each fails if another request has come in between.
 Task<Result<>> begin_restore(const BackupContext& context, State state);
 Task<Result<>> begin_undo(const BackupContext& context, std::string project, std::string stamp);
+// The write of begin_restore().
+Result<> store_new_restore(ObjectEdit& edit, State state);
 
 // For `backup resume`. Fails while a restore is active, unless `abandons` ends it where it is.
 Result<> check_none_is_active(ObjectEdit& edit, bool abandons);

@@ -50,4 +50,28 @@ TEST_CASE("project restore: a pause of the backups that outlasts it stays a prob
         Objects{"paused", "service/blog_web", "backups", "stack/blog"});
 }
 
+TEST_CASE("project restore: its undo outlasts later restores until one succeeds") {
+  const ObjectTable empty;
+  ObjectEdit edit(empty);
+  const auto end = [&edit](bool is_undo, const std::string& failure) {
+    State state = *read_state(edit, "shop");
+    state.position = {Step::kEnded, is_undo};
+    state.failure = failure;
+    REQUIRE(write_state(edit, state));
+    return find_undoable(edit, "shop")->stamp;
+  };
+  const auto restore = [&](const std::string& stamp, bool is_undone, const std::string& failure) {
+    REQUIRE(store_new_restore(edit, {.project = "shop", .stamp = stamp, .position = {Step::kPrepare}}));
+    return end(is_undone, failure);
+  };
+  CHECK(restore("failed", /*is_undone=*/true, "no space").empty());
+  CHECK(restore("first", /*is_undone=*/false, "") == "first");
+  CHECK(restore("failed", /*is_undone=*/true, "no space") == "first");
+  CHECK(restore("cancelled", /*is_undone=*/true, "") == "first");
+  CHECK(restore("unstarted", /*is_undone=*/false, "a container has not started") == "unstarted");
+  CHECK(end(/*is_undo=*/true, "") == "first");
+  CHECK(restore("second", /*is_undone=*/false, "") == "second");
+  CHECK(end(/*is_undo=*/true, "").empty());
+}
+
 }  // namespace panal::project_restore

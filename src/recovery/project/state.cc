@@ -12,6 +12,12 @@ Result<State> read_state(const ObjectEdit& objects, const std::string& project) 
   return state && state->writer == settings.writer ? *state : State{};
 }
 
+Result<State> find_undoable(const ObjectEdit& objects, const std::string& project) {
+  TRY(State state, read_state(objects, project));
+  if (!state.is_undone()) return state;
+  return state.earlier.empty() ? State{} : std::move(state.earlier.front());
+}
+
 std::optional<State> find_active(const ObjectEdit& objects) {
   for (const std::string& id : objects.ids_with_prefix(kObjectPrefix))
     if (auto state = read_state(objects, id.substr(std::string_view(kObjectPrefix).size()));
@@ -28,6 +34,7 @@ Result<> write_state(ObjectEdit& edit, State state) {
     settings.is_paused = false;
   edit.put(settings);
   if (!state.is_active()) edit.restore_holds = RestoreHolds{};
+  if (!state.is_active() && !state.position.is_undo && state.failure.empty()) state.earlier.clear();
 
   std::string text = encode_json(state);
   if (text.size() > kMaxStateBytes)

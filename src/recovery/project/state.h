@@ -43,13 +43,20 @@ struct State {
   bool has_paused_backups = false;
   std::vector<std::string> notes;
   std::string failure, blocker;  // See Status.
+  // The restore that an undo would have reverted when this one began, if any. It stays until this one has
+  // succeeded.
+  std::vector<State> earlier;
 
   bool is_active() const { return position.step != Step::kEnded; }
+  bool is_undone() const { return !is_active() && position.is_undo; }
   const ProjectRelease& goal() const { return position.is_undo ? previous : restored; }
 };
 
 // A missing, void or unreadable one has ended, and has no stamp.
 Result<State> read_state(const ObjectEdit& objects, const std::string& project);
+// Returns the restore that an undo reverts: the last one, or its predecessor if it has left no change. It has
+// no stamp if there is none.
+Result<State> find_undoable(const ObjectEdit& objects, const std::string& project);
 // At most one is active.
 std::optional<State> find_active(const ObjectEdit& objects);
 // It also pauses the backups while the restore is active, because they would save a mixture, and releases the
@@ -96,6 +103,7 @@ void fields(A& a, State& s) {
   a.opt("Notes", s.notes);
   a.opt("Failure", s.failure);
   a.opt("Blocker", s.blocker);
+  a.opt("Earlier", s.earlier);
 }
 
 }  // namespace panal::project_restore

@@ -137,6 +137,23 @@ class ComposeTest(ProjectRestoreCase):
         self.assertIn("container intruder is using", self.progress()["Failure"])
         self.assertEqual((self.files(), self.status()["Paused"]), (("v2", "new", "new"), False))
 
+    def test_a_failed_restore_leaves_the_undo_of_the_one_before(self) -> None:
+        self.upgrade_badly()
+        self.restore("--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.begin_and_wait_in_stop()
+        self.panal("run", "-d", "--name", "intruder", "-v", self.shop + "/uploads:/v:ro", "alpine", "sleep", "999").check()
+        os.remove(self.log + "/gate")
+        self.wait(lambda: self.progress()["Step"] == "ended", "the restore ends")
+        self.assertIn("container intruder is using", self.progress()["Failure"])
+        self.panal("rm", "-f", "intruder").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v1 on v1")
+
+        self.restore("--undo", "--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v1 on v1", "v2 on v2")
+        self.assertEqual(self.files(), ("v2", "new", "new"))
+        self.assertFails(self.restore("--undo", "--yes"), "no restore to undo")
+
     def test_a_dead_data_disk(self):
         self.shop = self.storage.directory("shop").directory
         disk = self.storage.directory("disk").directory
