@@ -17,7 +17,15 @@ static Task<Result<>> replace_data(const BackupEngine& engine, const NodeRequest
   CO_TRYV(check_is_not_in_use(engine, item));
   CO_TRY(const DataReplacement replacement, co_await DataReplacement::open(engine, request));
   CO_TRY(reply.kept_paths, co_await replacement.inspect());
-  Result<> result = co_await replacement.stage(repository, reply);
+  // A copy in a new place replaces nothing that a container could go on with.
+  const auto check_writers = [&]() -> Task<Result<>> {
+    if (!request.replaces_data) co_return Result<>{};
+    co_return co_await check_has_no_writer(engine, replacement.path(), reply.kept_paths);
+  };
+  Result<> result = co_await check_writers();
+  if (result) result = co_await replacement.stage(repository, reply);
+  // The download may have taken hours.
+  if (result) result = co_await check_writers();
   if (result) result = check_is_not_in_use(engine, item);
   if (result) {
     result = co_await replacement.exchange(reply.kept_paths, reply);

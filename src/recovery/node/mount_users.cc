@@ -8,12 +8,48 @@
 
 namespace panal {
 
-static constexpr Duration kDefaultBackupPause = 1min, kMaxBackupPause = 24h;
+static constexpr Duration kDefaultBackupPause = 1min, kMaxBackupPause = 24h, kResolveTimeout = 2s;
 
 bool is_workload(const Container& container) { return !container.is_build_step && !container.is_system; }
 
 bool is_ended_task(const Container& container) {
   return container.managed_by_swarm && !is_up(container.state.phase);
+}
+
+static Task<std::string> resolve_if_possible(const BackupEngine& engine, std::string path) {
+  const auto resolve = [](HostFiles& files, const std::string& named) { return files.real_path(named); };
+  co_return (co_await engine.restic.shares.access(UserPath(path), resolve, kResolveTimeout)).value_or(path);
+}
+
+Task<std::map<std::string, std::string>> find_host_path_writers(const BackupEngine& engine,
+                                                                std::vector<LivePtr> containers) {
+  std::map<std::string, std::string> named, resolved;
+  for (const LivePtr& live : containers)
+    for (const MountPoint& mount : live->record.mounts)
+      if (const std::string path = host_path_of(mount, engine.volumes);
+          mount.rw && !path.empty() && is_running(live->record.state.phase) && is_workload(live->record))
+        named[path] = clean_path(live->record.name);
+  for (const auto& [path, container] : named) {
+    const std::string real = co_await resolve_if_possible(engine, path);
+    resolved[real] = container;
+  }
+  co_return resolved;
+}
+
+Task<Result<>> check_has_no_writer(const BackupEngine& engine, std::string path,
+                                   std::vector<std::string> kept) {
+  const std::string real = co_await resolve_if_possible(engine, path);
+  const auto writers = co_await find_host_path_writers(engine, engine.containers.records().snapshot());
+  for (const auto& [mounted, container] : writers) {
+    const bool stays = std::ranges::any_of(
+        kept, [&](const std::string& below) { return is_within(mounted, real + "/" + below); });
+    if (!stays && (is_within(real, mounted) || is_within(mounted, real)))
+      co_return fail(Code::kConflict,
+                     fmt::format("container {} can write to it through its mount of {}: stop it or scale its "
+                                 "service to 0, or restore to another place with --to",
+                                 container, mounted));
+  }
+  co_return Result<>{};
 }
 
 MountUsers::MountUsers(Containers& containers, ServiceLabels service_labels)

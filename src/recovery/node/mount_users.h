@@ -11,6 +11,15 @@ bool is_workload(const Container& container);
 // Such a container may have the mounts and the labels of an earlier version of its service.
 bool is_ended_task(const Container& container);
 
+// Returns the names of the running containers among these, by the host paths that they can write to. The
+// paths have no symbolic links, unless their share does not respond.
+Task<std::map<std::string, std::string>> find_host_path_writers(const BackupEngine& engine,
+                                                                std::vector<LivePtr> containers);
+// Fails if a running container can write to the data at a host path, through any mount at, above or below it.
+// The `kept` paths, which are relative, are no part of that data.
+Task<Result<>> check_has_no_writer(const BackupEngine& engine, std::string path,
+                                   std::vector<std::string> kept = {});
+
 // The containers of this node at one moment, by the volumes and directories that they mount.
 class MountUsers {
  public:

@@ -21,7 +21,7 @@ namespace {
 
 // For each cluster volume: the stamp of its last restore, and the time at which that began on this node.
 constexpr const char* kExchangeRow = "project-restore";
-constexpr Duration kHealthTimeout = 2min, kResolveTimeout = 2s;
+constexpr Duration kHealthTimeout = 2min;
 
 bool is_in_project(const Container& container, const std::string& project) {
   const char* label = container.managed_by_swarm ? kStackLabel.c_str() : "com.docker.compose.project";
@@ -302,24 +302,18 @@ Task<NodeReply> survey_node(const BackupEngine& engine, std::string project) {
   reply.inventory.containers = own.value_or("");
   if (!own || records.omitted_count > 0)
     reply.error = "it has too many containers to record them: remove some";
-  std::map<std::string, std::string> writers;
+  std::vector<LivePtr> others;
   for (const auto& [id, live] : engine.containers.all()) {
     if (is_in_project(live->record, project)) continue;
+    others.push_back(live);
     for (const MountPoint& mount : live->record.mounts) {
       const std::string name = mount.type == "bind" ? mounted_path(mount) : mount.name;
       // A task that has ended is only history.
       if (!live->record.managed_by_swarm) reply.shared_mounts.push_back(name);
-      if (!is_running(live->record.state.phase)) continue;
-      reply.busy_mounts.push_back(name);
-      if (const std::string path = host_path_of(mount, engine.volumes);
-          mount.rw && !path.empty() && is_workload(live->record))
-        writers[path] = clean_path(live->record.name);
+      if (is_running(live->record.state.phase)) reply.busy_mounts.push_back(name);
     }
   }
-  const auto resolve = [](HostFiles& files, const std::string& path) { return files.real_path(path); };
-  for (const auto& [path, container] : writers)
-    reply.writers[(co_await engine.restic.shares.access(UserPath(path), resolve, kResolveTimeout))
-                      .value_or(path)] = container;
+  reply.writers = co_await find_host_path_writers(engine, std::move(others));
   co_return reply;
 }
 

@@ -19,6 +19,7 @@ class DataReplacement {
   // The request has the item, and outlives the object. An empty stamp selects a new one.
   static Task<Result<DataReplacement>> open(const BackupEngine& engine, const NodeRequest& request);
 
+  const std::string& path() const { return path_; }
   // Fails if the replacement could not work. Returns the paths below a bind mount that stay in place.
   Task<Result<std::vector<std::string>>> inspect() const;
   // Whether a running container could tamper with the staged data.
