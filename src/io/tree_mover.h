@@ -23,8 +23,11 @@ class TreeMover {
   virtual Result<> move_entries(const std::string& from, const std::string& to,
                                 const std::vector<std::string>& kept) = 0;
   // Moves a file or a tree of the daemon to `to`, or copies it if that is on another mount. What it replaces
-  // becomes `saved_as`, in the same directory. Returns whether there was anything.
-  virtual Result<bool> place(const std::string& from, const std::string& to, const std::string& saved_as) = 0;
+  // becomes `saved_as`, in the same directory. The files whose names add one of the `suffixes` to these three
+  // paths move with it, where they exist. Returns the first path that has anything replaced, if any.
+  virtual Result<std::string> place(const std::string& from, const std::string& to,
+                                    const std::string& saved_as,
+                                    const std::vector<std::string>& suffixes) = 0;
   // A missing file is no error.
   virtual Result<> remove_file(const std::string& path) = 0;
 };

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/path.h"
+#include "base/sqlite_files.h"
 #include "cli/backup/progress.h"
 #include "cli/backup/project.h"
 #include "cli/backup/selection.h"
@@ -87,6 +88,15 @@ static void print_restored(const ItemsRestoreResult& result) {
   for (const std::string& note : result.notes) print_error("WARNING: " + escape_control_characters(note));
 }
 
+static Result<> check_has_no_sqlite_log(const std::string& output) {
+  for (const char* suffix : kSqliteLogSuffixes)
+    if (const std::string log = output + suffix; !output.empty() && ::access(log.c_str(), F_OK) == 0)
+      return fail(Code::kConflict, fmt::format("SQLite would apply {} to the restored file, and corrupt it: "
+                                               "choose another --output, or use --in-place or --to",
+                                               log));
+  return {};
+}
+
 static Result<int> restore_part(const Session& session, BackupSelection selection) {
   const Args& args = session.args;
   const client::BackupApi api(session.client);
@@ -102,6 +112,7 @@ static Result<int> restore_part(const Session& session, BackupSelection selectio
     return 0;
   }
   if (args.has("path")) {
+    TRYV(check_has_no_sqlite_log(args.get("output")));
     TRYV(download([&](const client::BodySink& sink) { return api.dump(selection, sink); },
                   args.get("output")));
     return 0;

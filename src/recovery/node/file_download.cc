@@ -2,14 +2,42 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "agent/volumes/retention.h"
 #include "base/path.h"
+#include "base/sqlite_files.h"
+#include "recovery/node/host_path_download.h"
 #include "recovery/node/mount_users.h"
 #include "recovery/node/replacement.h"
 #include "recovery/storage/snapshot_files.h"
 
 namespace panal {
 namespace {
+
+bool is_regular_file(HostFiles& files, const std::string& path) {
+  const auto info = files.stat(path, HostFiles::Symlink::kNoFollow);
+  return info && info->is_regular();
+}
+
+// Returns the suffixes of the SQLite logs that the restored file or the present one has. It goes by the
+// names, because nothing else identifies an encrypted database.
+Result<std::vector<std::string>> find_sqlite_logs(HostFiles& files, const std::string& from,
+                                                  const std::string& to) {
+  std::vector<std::string> suffixes;
+  if (!is_regular_file(files, from)) return suffixes;
+  for (const std::string suffix : kSqliteLogSuffixes) {
+    if (const std::string database = to.substr(0, to.rfind(suffix));
+        to.ends_with(suffix) && is_regular_file(files, database))
+      return fail(Code::kConflict,
+                  fmt::format("SQLite would apply it to the present {}, and corrupt that: restore the "
+                              "database, which returns with its logs, or get this file alone with --output",
+                              database.substr(database.rfind('/') + 1)));
+    if (is_regular_file(files, from + suffix) || is_regular_file(files, to + suffix))
+      suffixes.push_back(suffix);
+  }
+  return suffixes;
+}
 
 class FileDownload {
  public:
@@ -38,8 +66,10 @@ class FileDownload {
 
   Task<Result<>> stage() {
     CO_TRYV(co_await repository_.find({item_.copy.snapshot}));
+    std::set<std::string> paths = {path_};
+    for (const char* suffix : kSqliteLogSuffixes) paths.insert(path_ + suffix);
     // A tree that is too large to list may be the whole item.
-    const auto listed = co_await find_files(repository_, item_.copy.snapshot, {path_});
+    const auto listed = co_await find_files(repository_, item_.copy.snapshot, paths);
     int64_t size_bytes = listed ? 0 : item_.copy.size_bytes;
     for (const SnapshotFile& file : listed.value_or(std::vector<SnapshotFile>()))
       size_bytes += file.size_bytes;
@@ -47,7 +77,7 @@ class FileDownload {
 
     // Only the outer directory keeps its mode, which hides the files from the host's users.
     CO_TRYV(engine_.restic.files.make_dirs(staged_item()));
-    CO_TRYV(co_await extract_path(repository_, item_.copy.snapshot, path_, staged_item()));
+    CO_TRYV(co_await extract_paths(repository_, item_.copy.snapshot, paths, staged_item()));
     reply_.warning = repository_.extract_warning();
     if (engine_.restic.files.stat(staged_item() + "/" + path_, HostFiles::Symlink::kNoFollow))
       co_return Result<>{};
@@ -104,6 +134,14 @@ class FileDownload {
     co_return Result<>{};
   }
 
+  // A process that has it open would go on with the old database, but open the new logs by their names.
+  Task<Result<>> check_database_is_closed(std::string path) const {
+    Result<> closed = co_await check_has_no_writer(engine_, path);
+    if (closed && request_.file_destination.empty()) closed = check_is_not_in_use(engine_, item_);
+    if (closed) co_return closed;
+    co_return fail(wrap("it is an SQLite database", closed.error()));
+  }
+
   Task<Result<>> place(std::string path, std::string to) {
     // Such a container would go on with the files that are moved away.
     for (const auto& [id, live] : engine_.containers.all())
@@ -113,15 +151,19 @@ class FileDownload {
           co_return fail(Code::kConflict,
                          fmt::format("container {} mounts {}: stop it, or restore to another path",
                                      live->record.name, mounted_path(mount)));
-    const auto move =
-        [&mover = engine_.mover, from = staged_item() + "/" + path, to,
-         stamp = minute_stamp(engine_.restic.loop.wall_now())](HostFiles& files) -> Result<std::string> {
-      const std::string saved_as =
-          unused_name(to + kReplacedSuffix + stamp, [&files](const std::string& other) {
-            return files.stat(other, HostFiles::Symlink::kNoFollow).has_value();
-          });
-      TRY(const bool has_saved, mover.place(from, to, saved_as));
-      return has_saved ? saved_as : "";
+    const std::string from = staged_item() + "/" + path;
+    const auto examine = [from, to](HostFiles& files) { return find_sqlite_logs(files, from, to); };
+    CO_TRY(const auto logs, co_await engine_.restic.shares.access_all({UserPath(to)}, examine));
+    if (!logs.empty()) CO_TRYV(co_await check_database_is_closed(to));
+    const auto move = [&mover = engine_.mover, from, to, logs,
+                       stamp = minute_stamp(engine_.restic.loop.wall_now())](HostFiles& files) {
+      const auto is_taken = [&files](const std::string& name) {
+        const auto exists = [&](const char* suffix) {
+          return files.stat(name + suffix, HostFiles::Symlink::kNoFollow).has_value();
+        };
+        return exists("") || std::ranges::any_of(kSqliteLogSuffixes, exists);
+      };
+      return mover.place(from, to, unused_name(to + kReplacedSuffix + stamp, is_taken), logs);
     };
     CO_TRY(reply_.saved_as, co_await engine_.restic.shares.access_all({UserPath(to)}, move));
     reply_.placed_at = to;

@@ -12,6 +12,7 @@
 #include "recovery/restore/plan.h"
 #include "recovery/restore/rival_copies.h"
 #include "recovery/state/item_users.h"
+#include "recovery/storage/snapshot_files.h"
 #include "swarm/control/lookup.h"
 #include "swarm/volumes/mounts.h"
 
@@ -233,9 +234,8 @@ Task<Result<>> dump_from_backup(const BackupContext& context, BackupSelection se
   CO_TRY(const BackupManifest manifest, co_await archive.select(selection));
   CO_TRY(const BackupItem item, find_item(manifest, selection));
   Repository repository = archive.repository(item.repository);
-  const std::string path =
-      "/" + clean_path(kResticDataDir + ("/" + clean_path(item.is_file ? "" : selection.path)));
-  const auto dumped = co_await repository.dump(item.copy.snapshot, path, std::move(sink));
+  const auto dumped =
+      co_await dump_path(repository, item.copy.snapshot, item.is_file ? "" : selection.path, std::move(sink));
   if (dumped || !dumped.error().message.contains("not found in snapshot")) co_return dumped;
   co_return fail(Code::kNotFound,
                  fmt::format("{} has no file {} in backup {}; the path starts at the volume's root, and "

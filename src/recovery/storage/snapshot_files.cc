@@ -6,11 +6,13 @@
 
 #include "base/json_path.h"
 #include "base/path.h"
+#include "base/tar_header.h"
 #include "base/text.h"
 
 namespace panal {
 
 static constexpr size_t kMaxFileListBytes = 64 << 20, kMaxDamageReportBytes = 128 << 10;
+static constexpr size_t kListingStartBytes = 1 << 20;
 static constexpr std::string_view kFileErrorPrefix = "ignoring error for /data/";
 
 static std::string escape_pattern(const std::string& text, std::string_view special = "\\[]*?") {
@@ -70,10 +72,56 @@ Task<Result<std::vector<SnapshotFile>>> find_files(Repository& repository, std::
   return run_find(repository, {std::move(snapshot)}, std::move(patterns));
 }
 
-Task<Result<>> extract_path(Repository& repository, std::string snapshot, std::string path, std::string dir) {
-  return repository.restore_and_sync(
-      {.args = {"--target", kResticRestoreDir, "--include=" + pattern_of_path(path), std::move(snapshot)},
-       .destination_dir = std::move(dir)});
+Task<Result<>> extract_paths(Repository& repository, std::string snapshot, std::set<std::string> paths,
+                             std::string dir) {
+  ResticJob job{.args = {"--target", kResticRestoreDir, std::move(snapshot)},
+                .destination_dir = std::move(dir)};
+  for (const std::string& path : paths) job.args.push_back("--include=" + pattern_of_path(path));
+  return repository.restore_and_sync(std::move(job));
+}
+
+// Takes a directory as `restic ls` lists it, with the mode in the format of Go's fs.FileMode.
+static std::string format_directory_entry(const Json& node) {
+  constexpr int64_t kGoSetuid = 1 << 23, kGoSetgid = 1 << 22, kGoSticky = 1 << 20;
+  const int64_t mode = int_at(node, {"mode"});
+  const WallTime modified = parse_rfc3339(string_at(node, {"mtime"})).value_or(WallTime{});
+  const TarHeader header{
+      .type = DIRTYPE,
+      .name = clean_path(string_at(node, {"path"})) + "/",
+      .mode = static_cast<uint32_t>((mode & 0777) | (mode & kGoSetuid ? TSUID : 0) |
+                                    (mode & kGoSetgid ? TSGID : 0) | (mode & kGoSticky ? TSVTX : 0)),
+      .uid = static_cast<uint32_t>(int_at(node, {"uid"})),
+      .gid = static_cast<uint32_t>(int_at(node, {"gid"})),
+      .mtime_seconds = modified.time_since_epoch() / 1s};
+  return format_pax_records(pax_record("path", header.name) + pax_record("uid", std::to_string(header.uid)) +
+                            pax_record("gid", std::to_string(header.gid))) +
+         format_ustar_block(header);
+}
+
+// Returns an empty string unless the snapshot has a directory at that absolute path.
+static Task<Result<std::string>> read_directory_entry(Repository& repository, std::string snapshot,
+                                                      std::string path) {
+  // The directory precedes its entries, so the start of the listing is enough.
+  std::string output;
+  const auto listed = co_await run_into(repository, {.args = {"ls", "--no-lock", "--json", snapshot, path}},
+                                        output, kListingStartBytes);
+  for (const std::string& line : split(output, '\n'))
+    if (const auto node = parse_json(line); node && string_at(*node, {"path"}) == path)
+      co_return string_at(*node, {"type"}) == "dir" ? format_directory_entry(*node) : "";
+  if (!listed) co_return fail(listed.error());
+  co_return "";
+}
+
+// restic's archive has only what is inside the directory.
+Task<Result<>> dump_path(Repository& repository, std::string snapshot, std::string path, Sink sink) {
+  path = clean_absolute_path(fmt::format("{}/{}", kResticDataDir, clean_path(path)));
+  CO_TRY(std::string entry, co_await read_directory_entry(repository, snapshot, path));
+  // Nothing is written before restic's first bytes, so that its error can still be the response.
+  const Sink prepend_entry = [&](std::string_view data) -> Task<Result<>> {
+    if (const std::string first = std::exchange(entry, {}); !first.empty()) CO_TRYV(co_await sink(first));
+    co_return co_await sink(data);
+  };
+  co_return co_await repository.dump(std::move(snapshot), std::move(path), prepend_entry);
 }
 
 bool reports_damage(std::string_view restic_error) {

@@ -18,8 +18,11 @@ Task<Result<std::vector<SnapshotFile>>> search_files(Repository& repository, std
 // Returns the files at these paths, and those below them.
 Task<Result<std::vector<SnapshotFile>>> find_files(Repository& repository, std::string snapshot,
                                                    std::set<std::string> paths);
-// Restores one file or tree below `dir`, with the directories above it.
-Task<Result<>> extract_path(Repository& repository, std::string snapshot, std::string path, std::string dir);
+// Restores files or trees below `dir`, with the directories above them. It ignores a path that is missing.
+Task<Result<>> extract_paths(Repository& repository, std::string snapshot, std::set<std::string> paths,
+                             std::string dir);
+// Writes a file, or a directory as a tar archive that starts with the directory's own entry.
+Task<Result<>> dump_path(Repository& repository, std::string snapshot, std::string path, Sink sink);
 
 // Whether the error of a restore says that data at the target is corrupt, as opposed to out of reach.
 bool reports_damage(std::string_view restic_error);

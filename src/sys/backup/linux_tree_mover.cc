@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ranges>
 
 #include "base/in_root.h"
 #include "base/text.h"
@@ -146,27 +147,44 @@ Result<> LinuxTreeMover::move_entries(const std::string& from, const std::string
   return move_entries_below(source.get(), destination.get(), kept, /*prefix=*/"");
 }
 
-Result<bool> LinuxTreeMover::place(const std::string& from, const std::string& to,
-                                   const std::string& saved_as) {
+Result<std::string> LinuxTreeMover::place(const std::string& from, const std::string& to,
+                                          const std::string& saved_as,
+                                          const std::vector<std::string>& suffixes) {
   TRY(const Fd source_dir, open_parent_dir(from));
   TRY(const Fd dir, open_parent_dir(to));
-  const DirEntry source{source_dir.get(), last_component(from)},
-      staged{dir.get(), kStagedSuffix + std::string("-file")};
-  const DirEntry destination{dir.get(), last_component(to)}, saved{dir.get(), last_component(saved_as)};
+  const auto entry = [&dir](const std::string& path) { return DirEntry{dir.get(), last_component(path)}; };
+  const std::string staged = kStagedSuffix + std::string("-file");
+  std::vector<std::string> parts = suffixes;
+  parts.insert(parts.begin(), "");
   // The next restore into this directory tries again.
-  const auto remove_staged = [&] { (void)remove_tree(path_of_open_dir(dir.get()) + staged.name); };
-  remove_staged();
+  const auto remove_staged = [&] {
+    for (const std::string& part : parts) (void)remove_tree(path_of_open_dir(dir.get()) + staged + part);
+  };
 
-  Result<> placed = source.rename_to(staged);
-  if (!placed) placed = copy_dir_entry(source, staged, /*depth=*/0);
-  if (placed && ::syncfs(dir.get()) != 0) placed = fail(sys_error(errno, "sync", to));
-  const bool is_occupied = destination.stat().has_value();
-  if (placed && is_occupied) placed = destination.rename_to(saved);
-  if (placed) placed = staged.rename_to(destination);
+  // All old parts leave before a new one arrives, and the main file is present whenever another part is. Not
+  // even a crash thus mixes the two versions.
+  std::string first_saved;
+  const auto exchange = [&]() -> Result<> {
+    for (const std::string& part : parts)
+      if (const DirEntry source{source_dir.get(), last_component(from + part)};
+          (part.empty() || source.stat()) && !source.rename_to(entry(staged + part)))
+        TRYV(copy_dir_entry(source, entry(staged + part), /*depth=*/0));
+    if (::syncfs(dir.get()) != 0) return fail(sys_error(errno, "sync", to));
+    for (const std::string& part : parts | std::views::reverse) {
+      if (!entry(to + part).stat()) continue;
+      TRYV(entry(to + part).rename_to(entry(saved_as + part)));
+      first_saved = saved_as + part;
+    }
+    for (const std::string& part : parts)
+      if (part.empty() || entry(staged + part).stat()) TRYV(entry(staged + part).rename_to(entry(to + part)));
+    return {};
+  };
+  remove_staged();
+  Result<> placed = exchange();
   if (!placed) remove_staged();
   TRYV(std::move(placed));
   (void)::fsync(dir.get());  // Some network file systems cannot sync a directory.
-  return is_occupied;
+  return first_saved;
 }
 
 Result<> LinuxTreeMover::remove_file(const std::string& path) {

@@ -51,12 +51,29 @@ TEST_CASE("tree mover: it replaces nothing, and follows no link") {
   REQUIRE(make_dirs(t.root + "c"));
   std::filesystem::create_symlink("../b/dir", t.root + "c/dir");
   CHECK(!t.mover.move_entries(t.root + "a", t.root + "c", {"dir/kept"}));
-  CHECK(!t.mover.place(t.root + "a/dir/file", t.root + "c/dir/file", t.root + "c/dir/saved"));
+  CHECK(!t.mover.place(t.root + "a/dir/file", t.root + "c/dir/file", t.root + "c/dir/saved", {}));
   CHECK(!t.mover.remove_file(t.root + "c/dir/file"));
   CHECK(t.read("b/dir/file") == "old");
 
-  CHECK(t.mover.place(t.root + "a/dir/file", t.root + "b/dir/file", t.root + "b/dir/saved") == true);
+  CHECK(t.mover.place(t.root + "a/dir/file", t.root + "b/dir/file", t.root + "b/dir/saved", {}) ==
+        t.root + "b/dir/saved");
   CHECK(t.read("b/dir/file") + t.read("b/dir/saved") == "newold");
+}
+
+TEST_CASE("tree mover: a file's logs leave and arrive with it") {
+  MovedTrees t;
+  for (const char* path : {"a/db", "a/db-journal"}) t.write(path, "new");
+  for (const char* path : {"b/db", "b/db-wal"}) t.write(path, "old");
+  const std::vector<std::string> logs = {"-wal", "-journal"};
+  CHECK(t.mover.place(t.root + "a/db", t.root + "b/db", t.root + "b/saved", logs) == t.root + "b/saved");
+  CHECK(list_dir(t.root + "b") == std::vector<std::string>{"db", "db-journal", "saved", "saved-wal"});
+  CHECK(t.read("b/db") + t.read("b/db-journal") + t.read("b/saved") + t.read("b/saved-wal") ==
+        "newnewoldold");
+
+  t.write("a/db", "new");
+  t.write("c/db-wal", "old");
+  CHECK(t.mover.place(t.root + "a/db", t.root + "c/db", t.root + "c/saved", logs) == t.root + "c/saved-wal");
+  CHECK(list_dir(t.root + "c") == std::vector<std::string>{"db", "saved-wal"});
 }
 
 }  // namespace panal

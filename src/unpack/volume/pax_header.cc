@@ -5,9 +5,6 @@
 #include <sys/sysmacros.h>
 #include <tar.h>
 
-#include <array>
-#include <numeric>
-
 #include "unpack/volume/backup_format.h"
 #include "unpack/volume/posix_acl.h"
 
@@ -16,66 +13,6 @@ namespace {
 
 constexpr int64_t kMaxUstarBytes = 077777777777;
 constexpr uint32_t kNanosecondsPerSecond = 1'000'000'000;
-
-// The fields of POSIX. A pax record overrides each one whose value may not fit.
-struct UstarHeader {
-  std::array<char, 100> name;
-  std::array<char, 8> mode, uid, gid;
-  std::array<char, 12> size, mtime;
-  std::array<char, 8> checksum;
-  char type;
-  std::array<char, 100> link_name;
-  std::array<char, 6> magic;
-  std::array<char, 2> version;
-  std::array<char, 32> user_name, group_name;
-  std::array<char, 8> device_major, device_minor;
-  std::array<char, 167> unused;
-};
-static_assert(sizeof(UstarHeader) == kTarBlockBytes);
-
-template <size_t kSize>
-void set_text(std::array<char, kSize>& field, std::string_view text) {
-  text.copy(field.data(), kSize);
-}
-
-// Writes a zero-padded octal number, and leaves room for a final NUL. A number that does not fit becomes
-// zero.
-template <size_t kSize>
-void set_octal(std::array<char, kSize>& field, uint64_t value) {
-  constexpr size_t kDigits = kSize - 1;
-  set_text(field, fmt::format("{:0{}o}", value >> (3 * kDigits) == 0 ? value : 0, kDigits));
-}
-
-// Returns one 512-byte header block. The mode, owner, time and device come from `member`.
-std::string ustar_block(char type, const std::string& name, const std::string& link_name, int64_t size,
-                        const PaxMember& member) {
-  UstarHeader header{.type = type};
-  set_text(header.name, name);
-  set_octal(header.mode, member.entry.mode & ALLPERMS);
-  set_octal(header.uid, member.entry.uid);
-  set_octal(header.gid, member.entry.gid);
-  set_octal(header.size, size);
-  set_octal(header.mtime, member.entry.mtime.seconds);
-  set_text(header.link_name, link_name);
-  set_text(header.magic, TMAGIC);
-  set_text(header.version, TVERSION);
-  set_text(header.group_name, member.group_name);
-  set_octal(header.device_major, major(member.entry.device));
-  set_octal(header.device_minor, minor(member.entry.device));
-  // The checksum is the sum of all bytes of the header, with spaces in its own field.
-  header.checksum.fill(' ');
-  const auto* bytes = reinterpret_cast<const unsigned char*>(&header);
-  set_text(header.checksum, fmt::format("{:06o}", std::accumulate(bytes, bytes + sizeof header, 0)) + '\0');
-  return {reinterpret_cast<const char*>(&header), sizeof header};
-}
-
-// Returns the record "LENGTH KEY=VALUE\n". The length covers the whole record, including its own digits.
-std::string pax_record(std::string_view key, std::string_view value) {
-  const std::string rest = fmt::format(" {}={}\n", key, value);
-  size_t length = rest.size();
-  while (length != rest.size() + std::to_string(length).size()) ++length;
-  return std::to_string(length) + rest;
-}
 
 std::string pax_time(FileTime time) {
   // Before the epoch, the nanoseconds count forward from the second, whereas a decimal fraction counts
@@ -140,11 +77,6 @@ char type_flag(const PaxMember& member) {
 
 }  // namespace
 
-std::string tar_padding(int64_t size) {
-  std::string zeros((kTarBlockBytes - size % kTarBlockBytes) % kTarBlockBytes, '\0');
-  return zeros;
-}
-
 std::string format_pax_header(const PaxMember& member) {
   const FileEntry& entry = member.entry;
   const char type = type_flag(member);
@@ -174,8 +106,19 @@ std::string format_pax_header(const PaxMember& member) {
   if (type != LNKTYPE)
     for (const auto& [xattr, value] : entry.xattrs) records += xattr_record(xattr, value);
 
-  return ustar_block(kPaxRecordsType, "./PaxHeaders/entry", "", std::ssize(records), {}) + records +
-         tar_padding(std::ssize(records)) + ustar_block(type, name, link_name, stored_bytes, member) + map;
+  return format_pax_records(records) +
+         format_ustar_block({.type = type,
+                             .name = name,
+                             .link_name = link_name,
+                             .size_bytes = stored_bytes,
+                             .mode = entry.mode,
+                             .uid = entry.uid,
+                             .gid = entry.gid,
+                             .mtime_seconds = entry.mtime.seconds,
+                             .group_name = member.group_name,
+                             .device_major = major(entry.device),
+                             .device_minor = minor(entry.device)}) +
+         map;
 }
 
 }  // namespace panal

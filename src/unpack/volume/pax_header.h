@@ -4,13 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "base/tar_header.h"
 #include "filetree/file_entry.h"
 #include "unpack/volume/sparse_file.h"
 
 namespace panal {
-
-inline constexpr int64_t kTarBlockBytes = 512;
-inline constexpr char kPaxRecordsType = 'x';
 
 struct PaxMember {
   FileEntry entry;
@@ -22,7 +20,5 @@ struct PaxMember {
 
 // Returns the blocks that precede the member's data. The caller appends the runs, and tar_padding().
 std::string format_pax_header(const PaxMember& member);
-// Returns the zeros that fill the last block after that many bytes.
-std::string tar_padding(int64_t size);
 
 }  // namespace panal

@@ -1,10 +1,14 @@
 """Single files are found and return with their owners, and a restore keeps what it replaces."""
 
+import contextlib
 import glob
 import json
 import os
 import re
+import shutil
+import sqlite3
 import subprocess
+import tarfile
 
 from panal_cli import PANAL
 from recovery.base import RecoveryCase, sandboxed_pids
@@ -12,6 +16,21 @@ from recovery.base import RecoveryCase, sandboxed_pids
 FILES = ("mkdir -p docs/2026; echo one > 'docs/2026/Invoice [1]*.pdf'; echo two > docs/note; ln -s note docs/link; echo x > \"$(printf 'a\\033[2J\\nb')\"; "
          "chown -hR 33:34 docs; chmod 750 docs/2026; chmod 640 docs/2026/*")
 INVOICE = "docs/2026/Invoice [1]*.pdf"
+
+
+def commit_to_log(path: str, row: str) -> None:
+    """Leaves the commit in the database's -wal file, like an application that was killed."""
+    with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as database:
+        database.executescript(f"PRAGMA journal_mode=WAL; CREATE TABLE IF NOT EXISTS t(v); INSERT INTO t VALUES ('{row}')")
+        for suffix in ("", "-wal", "-shm"):
+            shutil.copy(path + suffix, path + suffix + ".open")
+    for suffix in ("", "-wal", "-shm"):
+        os.rename(path + suffix + ".open", path + suffix)
+
+
+def read_rows(path: str) -> list[str]:
+    with contextlib.closing(sqlite3.connect(path)) as database:
+        return [row[0] for row in database.execute("SELECT v FROM t")]
 
 
 class FileRestoreTest(RecoveryCase):
@@ -51,6 +70,63 @@ class FileRestoreTest(RecoveryCase):
         self.assertEqual(os.listdir(outside), [])
         self.restore("wiki", "--path", "docs/note", "--to", outside).check()
         self.assertEqual((os.listdir(outside), os.stat(outside + "/note").st_uid), (["note"], 33))
+
+    def test_an_sqlite_database_moves_with_its_logs(self) -> None:
+        site, outside = self.storage.directory("site").directory, self.storage.directory("outside").directory
+        database = site + "/app.db"
+        commit_to_log(database, "backed up")
+        self.panal("create", "--name", "app", "--stop-timeout", "0", "-v", site + ":/v", "alpine", "sleep", "999").check()
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        commit_to_log(database, "merged")
+        self.assertEqual(read_rows(database), ["backed up", "merged"])
+        commit_to_log(database, "logged")
+        self.storage.write("site/app.db-journal", "")
+
+        self.restore(site, "--path", "app.db", "--to", outside).check()
+        self.assertEqual(read_rows(outside + "/app.db"), ["backed up"])
+        self.assertFails(self.restore(site, "--path", "app.db-wal", "--in-place"), "restore the database")
+        self.assertFails(self.restore(site, "--path", "app.db", "-o", database), "app.db-wal")
+        self.panal("start", "app").check()
+        self.assertFails(self.restore(site, "--path", "app.db", "--in-place"), "SQLite database: container app")
+        self.panal("stop", "app").check()
+
+        kept = self.restore(site, "--path", "app.db", "--in-place").check().line.rpartition("kept as ")[2].rstrip(".")
+        self.assertEqual(set(os.listdir(site)), {kept + "-journal"} | {name + suffix for name in ("app.db", kept) for suffix in ("", "-wal", "-shm")})
+        self.assertEqual((read_rows(database), read_rows(f"{site}/{kept}")), (["backed up"], ["backed up", "merged", "logged"]))
+
+    def test_an_archive_has_the_directory_itself(self) -> None:
+        name = "docs/[a]" + "b" * 120
+        self.shell("wiki", f"mkdir -p '{name}' empty; echo one > '{name}/note'; chown -R 3000000:34 . ; chmod 2750 '{name}'; chmod 700 . empty")
+        self.set_target(self.storage.directory())
+        output = self.storage.root + "/out.tar"
+        for path, entry, mode, count in ((name, "data/" + name, 0o2750, 2), ("empty/", "data/empty", 0o700, 1), ("/", "data", 0o700, 5)):
+            self.restore("wiki", "--path", path, "-o", output).check()
+            with tarfile.open(output) as archive:
+                members = archive.getmembers()
+            first = members[0]
+            self.assertEqual((first.name, first.isdir(), first.uid, first.gid, first.mode, len(members)), (entry, True, 3000000, 34, mode, count))
+        self.assertEqual(self.restore("wiki", "--path", name + "/note").check().out, "one\n")
+        self.assertFails(self.restore("wiki", "--path", "missing"), "has no file missing")
+
+    def test_a_writer_through_another_mount_prevents_a_restore(self) -> None:
+        disk, site = self.storage.directory("disk").directory, self.storage.directory("disk/site").directory
+        note = self.storage.write("disk/site/note", "old")
+        os.symlink(site, self.storage.root + "/link")
+        self.panal("create", "-v", site + ":/v", "alpine").check()
+        self.shell("wiki", "echo old > note")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        self.storage.write("disk/site/note", "new")
+        volume = self.panal("volume", "inspect", "-f", "{{.Mountpoint}}", "wiki").check().line
+        self.panal("run", "-d", "--stop-timeout", "0", "-v", disk + ":/disk:ro", "alpine", "sleep", "999").check()
+        for item, source in ((site, disk), (site, self.storage.root + "/link"), (site, note), ("wiki", os.path.dirname(volume))):
+            self.panal("run", "-d", "--name", "writer", "-v", source + ":/data", "alpine", "sleep", "999").check()
+            self.assertFails(self.restore(item), "container writer can write to it")
+            if source == disk:
+                self.restore(site, "--to", disk + "/copy").check()
+            self.panal("rm", "-f", "writer").check()
+        self.assertEqual((sorted(os.listdir(disk)), self.shell(site, "cat note")), (["copy", "site"], "new"))
+        self.restore(site).check()
+        self.assertEqual(self.shell(site, "cat note"), "old")
 
     def test_a_bind_mount_is_set_aside_without_the_client(self):
         site = self.storage.directory("site").directory
