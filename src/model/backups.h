@@ -199,6 +199,12 @@ struct BackupSummary {
   WallTime expires;                     // if all scheduled backups succeed; zero if it does not expire
 };
 
+// A backup that may be the newest one of a machine from which this one was copied.
+struct CommonBackup {
+  std::string id;
+  WallTime until;  // The first job from this time on lets it expire.
+};
+
 // Distinguishes a swarm's own work at the target from that of a clone. See recovery/storage/job_log.h.
 struct BackupJobLog {
   std::vector<std::string> ids;  // of the latest jobs, the oldest first
@@ -209,6 +215,7 @@ struct BackupJobLog {
   std::string former_writer;               // the name that the swarm has left to a clone
   std::vector<std::string> clone_backups;  // the clone's among those that the swarm has inherited
   int64_t dismissed_sequence = 0;          // The writers of foreign backups up to here are gone.
+  std::vector<CommonBackup> common_backups;
 };
 
 // The copies in one repository that are missing, or may lack data.

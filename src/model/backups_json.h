@@ -120,6 +120,11 @@ void fields(A& a, BackupSummary& s) {
   optional_time_field(a, "ExpiresAt", s.expires);
 }
 template <class A>
+void fields(A& a, CommonBackup& b) {
+  a("ID", b.id);
+  optional_time_field(a, "Until", b.until);
+}
+template <class A>
 void fields(A& a, BackupJobLog& l) {
   a.opt("IDs", l.ids);
   a.opt("FirstSequence", l.first_sequence);
@@ -128,6 +133,7 @@ void fields(A& a, BackupJobLog& l) {
   a.opt("FormerWriter", l.former_writer);
   a.opt("CloneBackups", l.clone_backups);
   a.opt("DismissedSequence", l.dismissed_sequence);
+  a.opt("CommonBackups", l.common_backups);
 }
 template <class A>
 void fields(A& a, DamagedCopies& d) {

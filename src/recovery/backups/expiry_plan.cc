@@ -28,22 +28,39 @@ Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>
                                                 const BackupSettings& settings, const BackupState& state) {
   TRY(const auto rules, parse_keep(settings.keep));
   std::vector<std::string> expired = find_expired_backups(select_expirable(backups, state), rules);
-  std::erase_if(expired,
-                [&state](const std::string& id) { return std::ranges::count(state.spare_backups, id) > 0; });
+  std::erase_if(expired, [&state](const std::string& id) {
+    return std::ranges::count(state.spare_backups, id) > 0 ||
+           std::ranges::count(state.jobs.common_backups, id, &CommonBackup::id) > 0;
+  });
   return expired;
 }
 
-void predict_expiry(const BackupSettings& settings, const BackupState& state, WallTime now,
-                    std::vector<BackupSummary>& backups) {
+void hold_common_backups(const std::vector<BackupSummary>& backups, const BackupSettings& settings,
+                         bool is_first_job, WallTime now, BackupJobLog& log) {
+  // The original's backup may still be running at the first of these two times.
+  const NextBackup schedule = parse_backup_schedule(settings);
+  const WallTime until = schedule(schedule(now));
+  const BackupSummary* newest = is_first_job ? find_newest_own(backups) : nullptr;
+  std::erase_if(log.common_backups, [&](const CommonBackup& common) {
+    return common.until <= now || (newest && newest->id == common.id);
+  });
+  // A later time comes from a wrong clock or an earlier schedule.
+  for (CommonBackup& common : log.common_backups) common.until = std::min(common.until, until);
+  if (newest) log.common_backups.push_back({newest->id, until});
+}
+
+void predict_expiry(const BackupSettings& settings, const BackupState& state, const Store* store,
+                    WallTime now, std::vector<BackupSummary>& backups) {
   const auto rules = parse_keep(settings.keep);
   const std::vector<BackupSummary> expirable = select_expirable(backups, state);
   if (!rules || settings.is_paused || expirable.empty()) return;
-  const NextBackup schedule = parse_backup_schedule(settings);
-  const NextBackup next_backup = [&](WallTime after) { return schedule(std::max(after, now)); };
-  const auto kept = find_kept_backups(expirable, *rules, next_backup);
-  const WallTime next = next_backup(now);
+  const bool is_requested = state.served_backup < settings.requested_backup;
+  const WallTime next = is_requested ? now : std::max(now, next_backup_time(settings, state, store, now));
+  auto kept = find_kept_backups(expirable, *rules, {now, next, parse_backup_schedule(settings)});
+  for (const CommonBackup& common : state.jobs.common_backups)
+    kept[common.id] = std::max(kept[common.id], common.until);
   for (BackupSummary& backup : backups) {
-    const WallTime until = kept.contains(backup.id) ? kept.at(backup.id) : next;
+    const WallTime until = std::max(kept[backup.id], now);
     if (!backup.is_foreign && std::ranges::count(state.spare_backups, backup.id) == 0 &&
         until != WallTime::max())
       backup.expires = until;

@@ -1,6 +1,7 @@
 #include "recovery/backups/retention.h"
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 
 #include "agent/volumes/retention.h"
@@ -35,15 +36,12 @@ std::vector<BackupSummary> select_complete(std::vector<BackupSummary> backups) {
 // Each method is one reason to keep backups.
 class BackupRetention {
  public:
-  BackupRetention(const std::vector<BackupSummary>& backups, const NextBackup& next_backup)
-      : all_(backups),
-        complete_(select_complete(backups)),
-        next_backup_(next_backup),
-        now_(backups.back().time) {}
+  BackupRetention(const std::vector<BackupSummary>& backups, const ComingBackups& coming)
+      : all_(backups), complete_(select_complete(backups)), coming_(coming), now_(backups.back().time) {}
 
   std::map<std::string, WallTime> run(const std::vector<RetentionRule>& rules) {
-    keep(all_.back().id, next_backup_(now_));
-    if (!complete_.empty()) keep(complete_.back().id, next_backup_(now_));
+    keep(all_.back().id, coming_.now);
+    if (!complete_.empty()) keep(complete_.back().id, coming_.now);
     for (const std::string& id : all_.back().whole_backups) keep(id, WallTime::max());
     keep_last_of_predecessors();
 
@@ -56,8 +54,7 @@ class BackupRetention {
         rule.period == Duration{} ? keep_last(*backups, rule.count) : keep_by_period(*backups, rule);
     }
     for (const BackupSummary& backup : all_)
-      if (!has_elapsed(now_, backup.time, shortest))
-        keep(backup.id, first_backup_from(backup.time + shortest));
+      if (!has_elapsed(now_, backup.time, shortest)) keep(backup.id, backup.time + shortest);
     // Shorter rules may have been set to make room.
     if (reach > kManualAndFinalAge) {
       for (const auto* backups : {&complete_, &all_}) keep_manual(*backups);
@@ -68,28 +65,26 @@ class BackupRetention {
 
  private:
   void keep(const std::string& id, WallTime until) { kept_[id] = std::max(kept_[id], until); }
-  WallTime first_backup_from(WallTime time) const { return next_backup_(time - Duration(1)); }
 
   void keep_last(const std::vector<BackupSummary>& backups, size_t count) {
-    WallTime until = now_;
+    WallTime until = coming_.next;
     for (size_t rank = count; rank > 0; --rank) {
-      until = next_backup_(until);
       if (rank <= backups.size()) keep(backups[backups.size() - rank].id, until);
+      until = coming_.schedule(until);
     }
   }
 
   void keep_by_period(const std::vector<BackupSummary>& backups, const RetentionRule& rule) {
     if (backups.empty()) return;
     const std::vector<const BackupSummary*> chosen = choose_by_period(backups, rule.period);
-    const WallTime next = next_backup_(now_);
-    WallTime until = backups.back().time;
-    for (size_t rank = rule.count; rank > 0; --rank) {
-      until = first_backup_from(period_start(until, rule.period) + rule.period);
+    // A backup at the start of each further period is the quickest way to displace one.
+    const WallTime present = period_start(coming_.now, rule.period);
+    WallTime until = std::max(period_start(backups.back().time, rule.period) + rule.period, present);
+    for (size_t rank = rule.count; rank > 0; --rank, until += rule.period) {
       if (rank > chosen.size()) continue;
       const BackupSummary& backup = *chosen[rank - 1];
-      const bool is_displaced =
-          !backup.is_complete && period_start(backup.time, rule.period) == period_start(next, rule.period);
-      keep(backup.id, is_displaced ? next : until);
+      const bool is_displaceable = !backup.is_complete && period_start(backup.time, rule.period) >= present;
+      keep(backup.id, is_displaceable ? coming_.now : until);
     }
   }
 
@@ -98,15 +93,15 @@ class BackupRetention {
     std::set<std::string> writers = {all_.back().writer};
     for (const BackupSummary& backup : all_ | std::views::reverse)
       if (writers.insert(backup.writer).second && now_ - backup.time < kPredecessorAge)
-        keep(backup.id, first_backup_from(backup.time + kPredecessorAge));
+        keep(backup.id, backup.time + kPredecessorAge);
   }
 
   // The two newest backups must agree that the time is over, so that one with a wrong clock cannot end it.
   void keep_for_a_month(const std::string& id, WallTime since) {
     if (!has_elapsed(now_, since, kManualAndFinalAge))
-      keep(id, next_backup_(first_backup_from(since + kManualAndFinalAge)));
+      keep(id, since + kManualAndFinalAge);
     else if (all_.size() > 1 && !has_elapsed(all_[all_.size() - 2].time, since, kManualAndFinalAge))
-      keep(id, next_backup_(now_));
+      keep(id, coming_.now);
   }
 
   void keep_manual(const std::vector<BackupSummary>& backups) {
@@ -127,7 +122,7 @@ class BackupRetention {
 
   const std::vector<BackupSummary>& all_;
   const std::vector<BackupSummary> complete_;
-  const NextBackup& next_backup_;
+  const ComingBackups& coming_;
   const WallTime now_;
   std::map<std::string, WallTime> kept_;
 };
@@ -136,8 +131,8 @@ class BackupRetention {
 
 std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummary>& backups,
                                                   const std::vector<RetentionRule>& rules,
-                                                  const NextBackup& next_backup) {
-  if (!backups.empty() && !rules.empty()) return BackupRetention(backups, next_backup).run(rules);
+                                                  const ComingBackups& coming) {
+  if (!backups.empty() && !rules.empty()) return BackupRetention(backups, coming).run(rules);
   std::map<std::string, WallTime> kept;
   for (const BackupSummary& backup : backups) kept[backup.id] = WallTime::max();
   return kept;
@@ -145,8 +140,8 @@ std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummar
 
 std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
                                               const std::vector<RetentionRule>& rules) {
-  // The schedule affects only the times.
-  const auto kept = find_kept_backups(backups, rules, [](WallTime after) { return after + 1s; });
+  // The coming backups affect only the times.
+  const auto kept = find_kept_backups(backups, rules, {.schedule = std::identity()});
   std::vector<std::string> expired;
   for (const BackupSummary& backup : backups)
     if (!kept.contains(backup.id)) expired.push_back(backup.id);

@@ -5,11 +5,17 @@
 
 namespace panal {
 
-// Returns the backups that stay, by ID. Each has the time of the backup after which it expires, provided that
-// all further ones are complete. That is WallTime::max() if it stays until something else changes.
+struct ComingBackups {
+  WallTime now;
+  WallTime next;  // It is not before `now`, and may be off the schedule, as an overdue backup is.
+  NextBackup schedule;
+};
+
+// Returns the backups that stay, by ID. Each has the earliest time at which it can expire, or WallTime::max()
+// if it stays until something else changes. Only the rules that count backups depend on the schedule.
 std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummary>& backups,
                                                   const std::vector<RetentionRule>& rules,
-                                                  const NextBackup& next_backup);
+                                                  const ComingBackups& coming);
 // Returns the IDs of the others.
 std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
                                               const std::vector<RetentionRule>& rules);

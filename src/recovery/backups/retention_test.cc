@@ -36,6 +36,13 @@ struct ExpiringTarget {
     now += 1min;
     add(std::move(backup));
   }
+  std::vector<BackupSummary> list() const {
+    BackupState state;
+    state.last.started = state.last.finished = backups.back().time;
+    std::vector<BackupSummary> listed = backups;
+    predict_expiry(settings, state, nullptr, now, listed);
+    return listed;
+  }
   bool has(const std::string& id) const { return std::ranges::count(backups, id, &BackupSummary::id) > 0; }
 };
 
@@ -162,7 +169,7 @@ TEST_CASE("backup retention: the last whole copy outlasts those with a flaw") {
   CHECK(target.backups.size() == 1);
 }
 
-TEST_CASE("backup retention: each backup expires at its predicted time") {
+TEST_CASE("backup retention: each backup expires soon after its predicted time, and never before") {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     test::SeededEntropy random(seed);
     const char* keeps[] = {"daily:3,weekly:2,monthly:2", "last:4", "last:2,daily:3,weekly:5"};
@@ -175,11 +182,45 @@ TEST_CASE("backup retention: each backup expires at its predicted time") {
                         .is_manual = random.chance(50),
                         .final_backup = random.chance(20) ? target.backups.back().id : ""});
     }
-    std::vector<BackupSummary> listed = target.backups;
-    predict_expiry(target.settings, {}, target.now, listed);
+    // The daemon may have been off, and then takes the overdue backup at once.
+    target.now += std::chrono::hours(random.chance(50) ? 0 : random.below(200));
+    const std::vector<BackupSummary> listed = target.list();
+    const bool is_overdue = parse_backup_schedule(target.settings)(target.backups.back().time) <= target.now;
+    if (is_overdue) target.add({.id = "overdue", .is_complete = true});
     target.add_scheduled(70);
-    for (const BackupSummary& backup : listed)
-      CHECK_MESSAGE(rfc3339(backup.expires) == rfc3339(target.expired_at[backup.id]), seed, " ", backup.id);
+    for (const BackupSummary& backup : listed) {
+      CHECK_MESSAGE(backup.expires <= target.expired_at[backup.id], seed, " ", backup.id);
+      CHECK_MESSAGE(target.expired_at[backup.id] <= backup.expires + 48h, seed, " ", backup.id);
+    }
+  }
+}
+
+TEST_CASE("backup retention: no backup off the schedule breaks the predicted time of a period") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    test::SeededEntropy random(seed);
+    ExpiringTarget target{.settings = {.keep = "daily:3,weekly:2"}};
+    std::map<std::string, WallTime> promised;
+    for (int i = 0; i < 40; ++i) {
+      target.now += std::chrono::minutes(1 + random.below(random.chance(50) ? 120 : 3000));
+      target.add({.id = std::to_string(i), .is_complete = random.chance(80)});
+      for (const BackupSummary& backup : target.list())
+        promised[backup.id] = std::max(promised[backup.id], backup.expires);
+    }
+    for (const auto& [id, time] : target.expired_at) CHECK_MESSAGE(promised[id] <= time, seed, " ", id);
+  }
+}
+
+TEST_CASE("backup retention: the newest backup at a start stays until an original could have written") {
+  const BackupSettings settings{.keep = "last:1"};
+  std::vector<BackupSummary> backups = {{"common", kRetentionDay + 3h, true}};
+  BackupState state;
+  hold_common_backups(backups, settings, /*is_first_job=*/true, kRetentionDay + 12h, state.jobs);
+  backups.push_back({"second", kRetentionDay + 12h, true});
+  predict_expiry(settings, state, nullptr, kRetentionDay + 12h, backups);
+  CHECK(backups.front().expires == kRetentionDay + 51h);
+  for (const Duration time : {13h, 27h, 51h}) {
+    hold_common_backups(backups, settings, /*is_first_job=*/false, kRetentionDay + time, state.jobs);
+    CHECK(select_expired(backups, settings, state)->size() == (time == 51h ? 1 : 0));
   }
 }
 
@@ -188,13 +229,13 @@ TEST_CASE("backup retention: a failed check stops expiry only until the damage i
   std::vector<BackupSummary> backups = {
       {"a", kRetentionDay, true}, {"b", kRetentionDay + 1h, true}, {"c", kRetentionDay + 2h, true}};
   BackupState state{.check_error = "damaged", .spare_backups = {"b"}};
-  predict_expiry(settings, state, kRetentionDay + 2h, backups);
+  predict_expiry(settings, state, nullptr, kRetentionDay + 2h, backups);
   CHECK((select_expired(backups, settings, state)->empty() && backups[0].expires == WallTime{}));
 
   state.is_damage_known = true;
-  predict_expiry(settings, state, kRetentionDay + 2h, backups);
+  predict_expiry(settings, state, nullptr, kRetentionDay + 2h, backups);
   CHECK(*select_expired(backups, settings, state) == std::vector<std::string>{"a"});
-  CHECK((backups[0].expires == kRetentionDay + 3h && backups[1].expires == WallTime{}));
+  CHECK((backups[0].expires == kRetentionDay + 2h && backups[1].expires == WallTime{}));
 }
 
 TEST_CASE("backup retention: an unlisted copy stays while a clone may be about to list it") {

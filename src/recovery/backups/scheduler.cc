@@ -58,7 +58,8 @@ Task<void> BackupScheduler::run(CancelToken& stop) {
     Scope scope;
     scope.spawn(supervise(*settings, cancel, stop));
     // After a failure, the other two jobs meet and report its cause themselves.
-    auto backups = co_await begin_backup_job(context_, *settings, archive);
+    auto backups = co_await begin_backup_job(context_, *settings, archive, /*is_first_job=*/!has_begun_job_);
+    has_begun_job_ |= backups.has_value();
     co_await (job == Job::kBackup  ? back_up(*settings, archive, std::move(backups))
               : job == Job::kCheck ? check(*settings, archive)
                                    : remove(*settings, archive));

@@ -25,6 +25,7 @@ class BackupScheduler {
   const BackupContext& context_;
   std::string phase_;  // of the current job
   MonoTime idle_until_;
+  bool has_begun_job_ = false;
 };
 
 }  // namespace panal

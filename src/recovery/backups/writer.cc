@@ -1,6 +1,7 @@
 #include "recovery/backups/writer.h"
 
 #include "base/log.h"
+#include "recovery/backups/expiry_plan.h"
 #include "recovery/storage/history.h"
 #include "recovery/storage/job_log.h"
 
@@ -15,7 +16,8 @@ static Result<BackupSettings> read_settings_of_target(ObjectEdit& edit, const st
 }
 
 Task<Result<std::vector<BackupSummary>>> begin_backup_job(const BackupContext& context,
-                                                          BackupSettings& settings, BackupArchive& archive) {
+                                                          BackupSettings& settings, BackupArchive& archive,
+                                                          bool is_first_job) {
   CO_TRY(auto backups, co_await archive.list());
   const NewBackupJob job{hex(context.entropy.bytes(kBackupJobIdBytes)), generate_writer(context.entropy)};
   BackupSettings stored;
@@ -26,6 +28,7 @@ Task<Result<std::vector<BackupSummary>>> begin_backup_job(const BackupContext& c
     state = read_backup_state(context.objects.table(), settings.target.url);
     record_job(job, backups, stored, state.jobs);
     mark_foreign_backups(stored, state.jobs, backups);
+    hold_common_backups(backups, stored, is_first_job, context.loop.wall_now(), state.jobs);
     const BackupSummary* other = find_other_writer(backups);
     state.other_writer = other ? other->writer : "";
     if (stored.writer == job.spare_writer) edit.put(stored);

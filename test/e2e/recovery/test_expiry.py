@@ -45,7 +45,7 @@ class ExpiryTest(ExpiryCase):
         displaced, final = self.back_up(), self.back_up()
         self.panal("volume", "rm", "films").check()
         manual = [self.back_up() for _ in range(11)]
-        self.assertEqual([self.days_left(backup) >= 30 for backup in (displaced, final, manual[1])], [False, True, True])
+        self.assertEqual([self.days_left(backup) >= 29 for backup in (displaced, final, manual[1])], [False, True, True])
         self.assertRegex(self.panal("backup", "ls").lines[0], "^ID +CREATED AT +STATE +ITEMS +SIZE +WRITER +EXPIRES AT$")
 
         self.panal("backup", "target", "--keep", "all").check()
@@ -111,6 +111,15 @@ class CloneTest(ExpiryCase):
         self.assertEqual((self.problems(), len(self.backups())), ({}, 6))
         self.assertIn(shared, self.backups())
 
+    def test_a_clone_keeps_the_common_backup(self) -> None:
+        self.shell("notes", "echo original > note")
+        self.set_target(self.storage.directory(), "--keep", "last:1")
+        common = self.status()["State"]["Last"]["ID"]
+        self.clone_machine()
+        self.back_up_and_expire(node=2)
+        newest = self.back_up_and_expire(node=2)
+        self.assertEqual((list(self.backups()), self.note()), ([common, newest], "original"))
+
     def test_expiry_leaves_the_upload_of_an_unknown_clone_alone(self):
         is_armed, is_uploading, may_go_on = threading.Event(), threading.Event(), threading.Event()
         self.addCleanup(may_go_on.set)
@@ -126,7 +135,9 @@ class CloneTest(ExpiryCase):
         is_armed.set()
         self.panal("backup", "now", "-d", node=2).check()
         self.wait(is_uploading.is_set, "the clone uploads")
-        self.back_up_and_expire()
+        # The common backup stays, so only the second expiry has something to delete.
+        for _ in range(2):
+            self.back_up_and_expire()
         self.assertIn("already locked", self.status()["State"]["ExpiryError"])
         may_go_on.set()
         self.wait(lambda: "backup-second-writer" in self.problems(2), "the clone notices the original")

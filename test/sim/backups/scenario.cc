@@ -279,14 +279,15 @@ class Years {
 
   // Someone copies all machines for a test of an upgrade, and both go on with their backups.
   void start_clone() {
-    // With `last:1`, the first to back up expires the common backup before it can know of the other.
-    if (copy_ || site_.settings.keep == "last:1") return;
+    if (copy_) return;
     world_.note("the machines are cloned");
     target_.capacity = SIZE_MAX;
     live(site_);
     copy_ = site_;
-    was_restored_ = true;
-    live(*copy_);
+    copy_->has_restarted = was_restored_ = true;
+    for (int count = random_.between(1, 4); count > 0; --count) live(*copy_);
+    world_.require(target_.newest(site_) != nullptr, "the clone has deleted the original's last backup");
+    if (!world_.violation.empty()) return;
     const std::string written_by_clone = target_.newest(*copy_)->summary.id;
     world_.require(target_.newest(site_)->summary.id != written_by_clone,
                    "the original would restore the clone's data");

@@ -60,6 +60,8 @@ bool Target::back_up(Site& site) {
   World& world = *site.world;
   record_job({std::to_string(world.next_number++), generate_writer(world.entropy)}, list(site), site.settings,
              site.jobs);
+  hold_common_backups(list(site), site.settings, std::exchange(site.has_restarted, false), world.clock(),
+                      site.jobs);
   const BackupManifest listed = newest(site) ? newest(site)->manifest : BackupManifest{};
   BackupManifest previous = listed;
   apply_decisions(site.decisions, &site.store, previous);
@@ -71,7 +73,7 @@ bool Target::back_up(Site& site) {
   // The index is small, and often fits when the data does not.
   if (has_room || site.world->random.chance(0.5)) store_backup(site, listed, std::move(plan.manifest));
   site.jobs.may_have_locks = !has_room;
-  delete_backups(site, *select_expired(list(site), site.settings));
+  delete_backups(site, *select_expired(list(site), site.settings, {.jobs = site.jobs}));
   return has_room;
 }
 
