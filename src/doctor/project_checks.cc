@@ -38,6 +38,27 @@ static Problem lost_home_problem(const StackHistory& history) {
       .object = "stack/" + project};
 }
 
+static void report_other_copies(const std::string& project, const Node& home,
+                                const WorkloadFindings& findings, DoctorReport& report) {
+  std::vector<std::string> nodes;
+  for (const NodeContainer& container : findings.containers)
+    if (container.facts.project == project && container.facts.status == ContainerStatus::kUnknown &&
+        container.node_id != home.meta.id)
+      nodes.push_back(container.node);
+  if (nodes.empty()) return;
+  report.problems.push_back(
+      {.kind = ProblemKind::kProjectHome,
+       .message = fmt::format("The project {} has its home on {}, but also runs on {}, with other data. "
+                              "Deployments update only the home.",
+                              project, display_name(home), list_first_names(nodes)),
+       .fix =
+           fmt::format("On {}, run `panal compose -p {} down`. The data stays there: copy out what the home "
+                       "lacks, and then remove it.",
+                       list_first_names(nodes), shell_quote(project)),
+       .commands = {"panal stack ps " + shell_quote(project)},
+       .object = "stack/" + project});
+}
+
 // A node that leaves the swarm disconnects its containers from the overlays, and keeps them running.
 static bool has_left_overlays(const Store& store, const StackHistory& history, const Node& home) {
   const WallTime deployed =
@@ -89,6 +110,8 @@ void check_projects(const Store& store, const WorkloadFindings& findings, WallTi
     const RecordedHome* recorded = find_settled_home(history, now);
     const Node* node = recorded ? stacks::find_home_node(store, *history.home) : nullptr;
     if (!node || node->state != NodeState::kReady) continue;
+
+    report_other_copies(project, *node, findings, report);
 
     // The findings may be older than the store, and also have failing containers.
     std::set<std::string> services;

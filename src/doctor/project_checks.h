@@ -1,5 +1,5 @@
-// Reports the projects whose home has gone, or whose containers were changed outside a deployment, and says
-// what a drain or a removal of a home means. This code does no I/O.
+// Reports the projects whose home has gone, that also run on another node, or whose containers were changed
+// outside a deployment, and says what a drain or a removal of a home means. This code does no I/O.
 #pragma once
 #include "model/doctor_report.h"
 #include "swarm/verdict/findings.h"

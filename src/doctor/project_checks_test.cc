@@ -48,6 +48,7 @@ struct ShopAtHome : test::Cluster {
   DoctorReport check() const {
     ReportedFacts reported;
     reported.record("a", home_facts);
+    reported.record("b", other_facts);
     if (is_stale) reported.mark_stale("a");
     WorkloadFindings findings;
     add_changed_containers(store, reported, now, findings);
@@ -58,7 +59,7 @@ struct ShopAtHome : test::Cluster {
   }
   bool is_quiet() const { return check().hints.empty() && check().problems.empty(); }
 
-  NodeFacts home_facts;
+  NodeFacts home_facts, other_facts;
   bool is_stale = false;
 };
 
@@ -95,6 +96,19 @@ TEST_CASE("doctor: a container that a deployment has not created is a hint") {
     c.history().home_releases.back().containers.pop_back();
     CHECK(c.is_quiet());
   }
+}
+
+TEST_CASE("doctor: a project that also runs outside its home is a problem") {
+  ShopAtHome c;
+  ContainerFacts& copy = c.other_facts.containers.emplace_back(c.home_facts.containers.front());
+  copy.status = ContainerStatus::kStopped;
+  CHECK(c.is_quiet());
+  copy.status = ContainerStatus::kRunning;
+  CHECK(c.check().problems.at(0).kind == ProblemKind::kProjectHome);
+  CHECK(c.check().problems.at(0).fix.contains("`panal compose -p shop down`"));
+  // The copy may be the successor of a restore that has yet to move the home.
+  c.store.nodes.at("a").state = NodeState::kDown;
+  CHECK(c.is_quiet());
 }
 
 TEST_CASE("doctor: a container is missing only if its node has reported all") {

@@ -1,6 +1,7 @@
 #include "manager/project_findings.h"
 
 #include <algorithm>
+#include <array>
 
 #include "model/cluster_state.h"
 #include "swarm/stacks/home.h"
@@ -43,6 +44,18 @@ static std::optional<ContainerFacts> find_changed_container(const std::string& p
   return lacks_container || !changed.id.empty() ? std::optional(std::move(changed)) : std::nullopt;
 }
 
+static std::optional<ContainerFacts> find_running_copy(const std::string& project,
+                                                       const RecordedHome& recorded, const NodeFacts& facts) {
+  constexpr std::array kRunning = {ContainerStatus::kStarting, ContainerStatus::kRunning,
+                                   ContainerStatus::kUnhealthy, ContainerStatus::kPaused,
+                                   ContainerStatus::kRestarting};
+  for (const ContainerFacts& container : facts.containers)
+    if (container.project == project && recorded.release.find(container.service) &&
+        std::ranges::count(kRunning, container.status) > 0)
+      return ContainerFacts{.id = container.id, .project = project, .service = container.service};
+  return std::nullopt;
+}
+
 void add_changed_containers(const Store& store, const ReportedFacts& facts, WallTime now,
                             WorkloadFindings& findings) {
   const size_t limit = findings.containers.size() + kMaxHomeServices;
@@ -51,11 +64,16 @@ void add_changed_containers(const Store& store, const ReportedFacts& facts, Wall
     const Node* node = recorded ? stacks::find_home_node(store, *history.home) : nullptr;
     const NodeFacts* reported = node ? facts.of(node->meta.id) : nullptr;
     if (!reported || !facts.is_current(node->meta.id)) continue;
-    for (const HomeService& service : recorded->release.services)
-      if (auto changed = find_changed_container(project, *recorded, service, *reported);
-          changed && findings.containers.size() < limit)
+    const auto add = [&](const Node& at, std::optional<ContainerFacts> found) {
+      if (found && findings.containers.size() < limit)
         findings.containers.push_back(
-            {.node_id = node->meta.id, .node = display_name(*node), .facts = std::move(*changed)});
+            {.node_id = at.meta.id, .node = display_name(at), .facts = std::move(*found)});
+    };
+    for (const HomeService& service : recorded->release.services)
+      add(*node, find_changed_container(project, *recorded, service, *reported));
+    for (const auto& [id, other] : store.nodes)
+      if (&other != node && facts.of(id) && facts.is_current(id))
+        add(other, find_running_copy(project, *recorded, *facts.of(id)));
   }
 }
 

@@ -8,8 +8,9 @@ namespace panal {
 // Returns the project's current release, or null if it is unknown which containers its home should have.
 const RecordedHome* find_settled_home(const StackHistory& history, WallTime now);
 
-// Adds an entry to `findings.containers` for each service at home that differs. The entry has no status, so
-// it takes no part in the verdicts. Its ID is that of the new container, and is empty if one is missing.
+// Adds an entry to `findings.containers` for each service at home that differs, and for each other node that
+// runs such services. The entry has no status, so it takes no part in the verdicts. Its ID is that of the
+// unexpected container, and is empty if one is missing.
 void add_changed_containers(const Store& store, const ReportedFacts& facts, WallTime now,
                             WorkloadFindings& findings);
 

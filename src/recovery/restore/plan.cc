@@ -5,12 +5,15 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "base/text.h"
 #include "model/cluster_state.h"
+#include "model/labels.h"
 #include "recovery/backups/item_records.h"
 #include "recovery/restore/succession.h"
 #include "recovery/state/item_users.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/stacks/home.h"
 
 namespace panal {
 namespace {
@@ -40,6 +43,38 @@ void skip_displaced_records(std::vector<RestoreItem>& items) {
     RestoreItem& other = is_better_record(entry.item, chosen->item) ? *std::exchange(chosen, &entry) : entry;
     skip_copy(other, other.item.has_data() ? "other data has taken its place" : "it is empty");
   }
+}
+
+// Returns the Compose project that alone uses the item, or an empty string.
+std::string find_project(const BackupItem& item) {
+  std::set<std::string> projects;
+  for (const BackupOwner& owner : item.owners)
+    projects.insert(owner.container.contains('/') ? split(owner.container, '/').front() : "");
+  if (projects.empty()) return label_value(item.labels, "com.docker.compose.project");
+  return projects.size() == 1 ? *projects.begin() : "";
+}
+
+// A project's former home may still have its data, and even run it if that machine was replaced and has
+// returned. Such a copy must not take the place of the home's.
+void skip_copies_outside_homes(const Store& backup, std::vector<RestoreItem>& items) {
+  std::set<std::pair<std::string, std::string>> at_home;  // by project and hold key
+  std::vector<RestoreItem*> elsewhere;
+  for (RestoreItem& entry : items) {
+    const auto history = backup.stacks.find(find_project(entry.item));
+    if (entry.has_ended() || !entry.item.is_per_node() || entry.item.is_node_image ||
+        history == backup.stacks.end() || !history->second.home)
+      continue;
+    const ProjectHome& home = *history->second.home;
+    const Node* node = stacks::find_home_node(backup, home);
+    if (entry.item.node_id != (node ? node->meta.id : home.node_id))
+      elsewhere.push_back(&entry);
+    else if (may_have_data(entry.item))
+      at_home.emplace(history->first, hold_key(entry.item));
+  }
+  for (RestoreItem* entry : elsewhere)
+    if (const std::string project = find_project(entry->item);
+        at_home.contains({project, hold_key(entry->item)}))
+      skip_copy(*entry, "project " + project + " uses the copy at its home");
 }
 
 // Gives each slot of a service its own newest copy of each volume and bind mount.
@@ -193,10 +228,11 @@ RestoreState begin_restore(const BackupManifest& manifest, const Store* backup) 
   rename_replaced_nodes(restore);
   skip_displaced_records(restore.items);
   if (backup) CopyChooser(*backup, restore.items).run();
+  if (backup) skip_copies_outside_homes(*backup, restore.items);
   // With fewer nodes than copies, the first ones get a place.
   std::ranges::stable_sort(restore.items, std::greater(), [](const RestoreItem& entry) {
     return std::tuple(!entry.has_ended(), !entry.item.is_per_node(), !entry.item.has_vanished(),
-                      entry.item.is_in_use);
+                      entry.item.is_in_use, !entry.item.owners.empty());
   });
 
   for (const BackupGap& gap : manifest.gaps) restore.missing.push_back(gap.message);

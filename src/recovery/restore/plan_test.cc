@@ -125,4 +125,40 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a worker's own bind mount is wr
   CHECK(restore.items[1].step == RestoreStep::kWaiting);
 }
 
+TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a project gets the copy from its home") {
+  store.stacks["shop"].home = ProjectHome{.node_id = "b"};
+  const BackupItem current{.name = "shop_db",
+                           .node_id = "b",
+                           .labels = {{"com.docker.compose.project", "shop"}},
+                           .copy = {"0123abcd", {}, 1},
+                           .owners = {{.container = "shop/db"}}};
+  manifest.items = {current, current};
+  BackupItem& old = manifest.items.front();
+  old.node_id = "a";
+  const auto list_restored = [this] {
+    std::string nodes;
+    for (const RestoreItem& entry : begin_restore(manifest, &store).items)
+      if (!entry.has_ended()) nodes += entry.item.node_id;
+    return nodes;
+  };
+  old.is_in_use = true;
+  CHECK(list_restored() == "b");
+  old.is_in_use = false;
+  old.owners.clear();
+  CHECK(list_restored() == "b");
+
+  SUBCASE("without a home, the copy that a container mounts comes first") {
+    store.stacks.clear();
+    CHECK(list_restored() == "ba");
+  }
+  SUBCASE("another project keeps its copy") {
+    old.owners = {{.container = "blog/db"}};
+    CHECK(list_restored() == "ab");
+  }
+  SUBCASE("the only copy is restored") {
+    manifest.items.pop_back();
+    CHECK(list_restored() == "a");
+  }
+}
+
 }  // namespace panal

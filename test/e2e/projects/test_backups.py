@@ -69,6 +69,38 @@ class ProjectBackupTest(RecoveryCase):
         self.panal("node", "rm", "node2").check()
         self.check_restored(laptop, self.cluster.host(1))
 
+    def test_a_replaced_home_returns_with_an_old_copy(self) -> None:
+        self.form_swarm(2)
+        worker, successor = self.cluster.host(2), self.cluster.host(1)
+        worker.load("alpine")
+        laptop = Copy(successor, "/home/user/shop")
+        laptop.describe({"volumes": {"data": {}}}, db=service(volumes=["data:/data"], restart="always"))
+        laptop.deploy("--node", "node2").check()
+        worker.exec("shop-db-1", "sh", "-c", "echo old > /data/orders").check()
+        target = self.storage.directory()
+        key = self.set_target(target)
+        self.panal("swarm", "leave", node=2).check()
+        self.wait(lambda: self.cluster.nodes()["node2"]["Status"] == "Down", "node2 is down")
+        self.panal("node", "rm", "--force", "node2").check()
+        self.panal("backup", "restore", "--node", "node2", "--to-node", "node1").check()
+        successor.exec("shop-db-1", "sh", "-c", "echo new > /data/orders").check()
+
+        self.cluster.join(2, "worker")
+        problem = self.wait(lambda: self.problems().get("project-home"), "the old copy is reported")
+        self.assertIn("also runs on node2", problem["Message"])
+        self.back_up()
+        self.panal(*problem["Fix"].split("`")[1].split()[1:], node=2).check()
+        self.wait(lambda: "project-home" not in self.problems(), "the report ends")
+
+        # The name makes this machine the successor of the node with the old copy.
+        for number in (1, 2):
+            self.lose(number)
+        self.cluster.power_on(2)
+        worker.load("alpine")
+        self.panal("backup", "restore", *target.arguments, "--key-file", key, "--advertise-addr", self.cluster.address(2), node=2)
+        self.wait(lambda: any(entry["Step"] == "done" and entry["Item"]["Name"] == "shop_data" for entry in self.status(2)["Restore"]["Items"]), "the volume is back")
+        self.assertEqual(self.shell("shop_data", "cat orders", node=2), "new")
+
     def test_sent_files_are_covered_until_a_deployment_deletes_them(self) -> None:
         self.form_swarm()
         home = self.cluster.host(1)
