@@ -68,12 +68,17 @@ class Tidy(unittest.TestCase):
         self.write({"src/base/a.h": INTEGER_DIVISION})
         self.assertRegex(self.tidy("1 passed, 1 failed", "src/base/a.h"), r"src/base/a\.h:1:.*bugprone-integer-division")
 
-    def test_limit_skips_only_further_includers(self) -> None:
+    def test_only_further_includers_are_skipped(self) -> None:
         self.write({"src/base/b.cc": '#include "base/a.h"\n', "src/base/c.cc": '#include "base/a.h"\n'})
-        self.tidy("2 passed, 0 failed, 2 skipped", "src/base/a.h", "--limit", "0")
-        self.tidy("3 passed, 0 failed, 1 skipped", "src/base/a.h", "--limit", "2")
+        self.tidy("2 passed, 0 failed, 2 skipped", "src/base/a.h", "--includers", "0")
+        self.tidy("3 passed, 0 failed, 1 skipped", "src/base/a.h", "--includers", "1")
         self.write({"src/base/c.cc": '#include "base/a.h"\n' + INTEGER_DIVISION})
-        self.assertIn("src/base/c.cc:2:", self.tidy("1 passed, 1 failed, 2 skipped", "src/base/a.h", "src/base/c.cc", "--limit", "0"))
+        self.assertIn("src/base/c.cc:2:", self.tidy("1 passed, 1 failed, 2 skipped", "src/base/a.h", "src/base/c.cc", "--includers", "0"))
+
+    def test_the_limit_prefers_selected_sources_and_skips_the_rest(self) -> None:
+        self.write({"src/base/b.cc": INTEGER_DIVISION})
+        self.tidy("0 passed, 1 failed, 1 skipped", "src/base/a.h", "src/base/b.cc", "--limit", "1")
+        self.tidy("0 passed, 0 failed, 3 skipped", "--all", "--limit", "0")
 
     def test_unknown_base_checks_every_file(self) -> None:
         self.tidy("4 passed, 0 failed", "--since", "0123abcd")

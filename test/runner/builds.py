@@ -9,6 +9,7 @@ from jobs import ROOT, Job, Kind
 class Level(Enum):
     QUICK = "quick"
     CI = "ci"
+    ALL = "all"
     RELEASE = "release"
 
 

@@ -6,10 +6,8 @@ import subprocess
 import sys
 
 from builds import CLIENTS, FIREWALLS, PROGRAMS, RELEASE_ROOTS, ROOTS, SANITIZED_PROGRAMS, Builds, Level
-from jobs import ROOT, Job, Result
+from jobs import ROOT, Job, Result, failed_tests
 from records import lines_of
-
-FAILED_TEST = re.compile(r"^FAIL (?:(?:setUp|tearDown)Class \()?(\w+(?:\.\w+)+)", re.M)
 
 
 @functools.cache
@@ -17,6 +15,7 @@ def list_tests(*flags: str) -> list[str]:
     return subprocess.check_output([ROOT / "test/e2e/run", "-l", *flags], text=True).split()
 
 
+@functools.cache
 def tests_named_in(file_name: str) -> set[str]:
     """Each line of the list names a directory, a module, a class or a test."""
     tests: set[str] = set()
@@ -30,27 +29,20 @@ def tests_named_in(file_name: str) -> set[str]:
 
 def retry_command(runner: str, result: Result) -> str | None:
     """A failure that no test accounts for, such as a sanitizer's report or a hang, is final."""
-    names = sorted(set(FAILED_TEST.findall(result.output)))
-    has_ended = re.search(r"^\d+ passed, \d+ failed", result.output, re.M)
+    names = failed_tests(result.output)
+    has_ended = not result.is_complete or re.search(r"^\d+ passed, \d+ failed", result.output, re.M)
     return f"{runner} {shlex.join(names)}" if has_ended and len(names) == result.counts.failed else None
 
 
 class EndToEnd:
-    def __init__(self, builds: Builds, suites: list[str], patterns: list[str]) -> None:
-        self.builds, self.suites, self.patterns = builds, suites, patterns
+    def __init__(self, builds: Builds, patterns: list[str]) -> None:
+        self.builds, self.patterns = builds, patterns
 
     def tests_of(self, suite: str) -> list[str]:
         quick = tests_named_in("quick.txt")
-        sanitized = quick | tests_named_in("sanitized.txt")
         long = set(list_tests("--long"))
-        if suite == "sanitized-e2e":
-            chosen = sanitized
-        elif suite == "debian-13":
-            chosen = tests_named_in("debian_13.txt")
-        else:
-            chosen = long if suite == "long" else quick if self.builds.level is Level.QUICK else set(list_tests()) - long
-            if "sanitized-e2e" in self.suites and self.builds.level is not Level.RELEASE:
-                chosen -= sanitized
+        chosen = {"quick-e2e": quick, "e2e": set(list_tests()) - long - quick, "long": long - quick,
+                  "sanitized-e2e": quick | tests_named_in("sanitized.txt"), "debian-13": tests_named_in("debian_13.txt")}[suite]
         return [test for test in list_tests() if test in chosen and (not self.patterns or any(part in test for part in self.patterns))]
 
     def omitted(self, suite: str) -> list[str]:
@@ -82,4 +74,6 @@ class EndToEnd:
                 needs.append(RELEASE_ROOTS)
         if part.startswith(("networking.test_firewall_programs", "login.test_listener", "swarm.test_private_swarm", "cli.test_startup")):
             needs.append(FIREWALLS)
-        return Job(suite, part, f"{runner} {shlex.join(tests)}", tuple(needs), tests=len(tests), retry=functools.partial(retry_command, runner))
+        source = f"test/e2e/{'/'.join(tests[0].split('.')[:-2])}.py"
+        return Job(suite, part, f"{runner} {shlex.join(tests)}", tuple(needs), tests=len(tests), source=source,
+                   retry=functools.partial(retry_command, runner))

@@ -1,16 +1,14 @@
-"""Runs the jobs of a schedule, each in a cgroup that measures its CPU time and holds whatever it leaves running."""
+"""Runs each job in a cgroup that measures its CPU time and holds whatever it leaves running."""
 import contextlib
 import os
 import secrets
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Generator
 from pathlib import Path
 
 import cpu_usage
-from jobs import ROOT, Cost, Counts, Job, Kind, Result, count
-from schedule import Schedule
+from jobs import ROOT, Cost, Job, Result, count, count_stopped
 
 LOGS = ROOT / "build/log"
 STOP_SECONDS = 30
@@ -33,6 +31,7 @@ class Process:
         self.cgroup = cpu_usage.ROOT / f"panal-test-{secrets.token_hex(4)}"
         self.cgroup.mkdir()
         self.started = time.monotonic()
+        self.terminated: float | None = None
         script = f"set -eo pipefail; echo $$ > {self.cgroup}/cgroup.procs; . scripts/steps; {job.command}"
         if job.lock:
             script = f"{RAISE_PRIORITY}; {script}"
@@ -43,15 +42,23 @@ class Process:
     def pids(self) -> list[int]:
         return [int(pid) for path in self.cgroup.rglob("cgroup.procs") for pid in path.read_text().split()]
 
-    def terminate(self) -> None:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(self.shell.pid, signal.SIGTERM)
+    def output(self) -> str:
+        return log_of(self.job).read_text(errors="replace")
+
+    def terminate(self) -> float:
+        """Returns the time of the signal. A second one would interrupt the job's cleanup."""
+        if self.terminated is None:
+            self.terminated = time.monotonic()
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.shell.pid, signal.SIGTERM)
+        return self.terminated
 
     def remove_cgroup(self) -> None:
         """Processes get half of the time to remove their test hosts, and are then killed."""
-        begin = time.monotonic()
-        while (pids := self.pids()) and time.monotonic() - begin < STOP_SECONDS:
-            for pid in pids if time.monotonic() - begin > STOP_SECONDS / 2 else []:
+        kill_time = self.terminate() + STOP_SECONDS / 2
+        give_up_time = max(time.monotonic(), kill_time) + STOP_SECONDS / 2
+        while (pids := self.pids()) and time.monotonic() < give_up_time:
+            for pid in pids if time.monotonic() > kill_time else []:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             time.sleep(0.05)
@@ -61,19 +68,21 @@ class Process:
         except OSError as error:
             print(f"Cannot remove the cgroup of {self.job.name}: {error}")
 
-    def finish(self) -> Result:
-        """Ends the job. If it is still running, it has failed."""
-        exit_code = self.shell.poll()
-        output = log_of(self.job).read_text(errors="replace")
-        if exit_code is None:
-            listing = ["ps", "--forest", "-o", "pid,stat,etime,time,args", "--sid", str(self.shell.pid)]
-            output += "\nThe job did not finish within SUITE_MINUTES:\n" + subprocess.run(listing, capture_output=True, text=True, check=False).stdout
+    def close(self) -> Cost:
         cost = Cost(cpu_usage.seconds_of(self.cgroup) + sum(map(float, self.cpu_log.read_text().split())), time.monotonic() - self.started)
-        self.terminate()
         self.remove_cgroup()
         self.shell.poll()
         self.cpu_log.unlink()
-        return Result(count(self.job.kind, 1 if exit_code is None else exit_code, output), cost, output)
+        return cost
+
+    def finish(self) -> Result:
+        """Ends the job. If it is still running, it has failed."""
+        exit_code = self.shell.poll()
+        output = self.output()
+        if exit_code is None:
+            listing = ["ps", "--forest", "-o", "pid,stat,etime,time,args", "--sid", str(self.shell.pid)]
+            output += "\nThe job did not finish within SUITE_MINUTES:\n" + subprocess.run(listing, capture_output=True, text=True, check=False).stdout
+        return Result(count(self.job.kind, 1 if exit_code is None else exit_code, output), self.close(), output)
 
 
 class IdleMeter:
@@ -106,27 +115,34 @@ class RunQueueMeter:
         return self.average
 
 
-def execute(schedule: Schedule, limit_seconds: float, show_progress: Callable[[Schedule], None]) -> Generator[tuple[Job, Result], None, None]:
-    """Yields every job once: when it has ended, or when a job that it needs has failed."""
-    processes: list[Process] = []
-    meter, run_queue = IdleMeter(), RunQueueMeter()
-    try:
-        while schedule.waiting or processes:
-            if job := schedule.start_next(meter.idle_cores(), run_queue.runnable_threads()):
-                processes.append(Process(job))
-            show_progress(schedule)
-            time.sleep(0.2)
-            for process in [each for each in processes if each.shell.poll() is not None or time.monotonic() - each.started > limit_seconds]:
-                processes.remove(process)
-                result = process.finish()
-                yield process.job, result
-                if not result.counts.failed:
-                    schedule.succeed(process.job)
-                    continue
-                for blocked in schedule.fail(process.job):
-                    yield blocked, Result(Counts(skipped=0 if blocked.kind is Kind.STEP else blocked.tests))
-    finally:
-        for process in processes:
-            process.terminate()
-        for process in processes:
-            process.finish()
+class LocalMachine:
+    """The real clock and processes."""
+
+    def __init__(self, limit_seconds: float, started: float) -> None:
+        """A job fails after `limit_seconds`. `started` is the script's start on the monotonic clock."""
+        self.limit_seconds, self.started = limit_seconds, started
+        self.processes: dict[Job, Process] = {}
+        self.idle, self.run_queue = IdleMeter(), RunQueueMeter()
+
+    def now(self) -> float:
+        return time.monotonic() - self.started
+
+    def load(self) -> tuple[float, float]:
+        return self.idle.idle_cores(), self.run_queue.runnable_threads()
+
+    def start(self, job: Job) -> None:
+        self.processes[job] = Process(job)
+
+    def wait(self) -> dict[Job, Result]:
+        time.sleep(0.2)
+        ended = [job for job, each in self.processes.items() if each.shell.poll() is not None or time.monotonic() - each.started > self.limit_seconds]
+        return {job: self.processes.pop(job).finish() for job in ended}
+
+    def stop(self, jobs: list[Job]) -> dict[Job, Result]:
+        outputs = {job: self.processes[job].output() for job in jobs}  # What a job prints after the signal is no result.
+        for job in jobs:
+            self.processes[job].terminate()
+        return {job: Result(count_stopped(job, output), self.processes.pop(job).close(), output, is_complete=False) for job, output in outputs.items()}
+
+    def close(self) -> None:
+        self.stop(list(self.processes))

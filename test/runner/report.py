@@ -4,12 +4,13 @@ import re
 import shutil
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 
+from areas import area_of, read_areas
 from jobs import Counts, Job, Result
 from processes import log_of
 from schedule import Schedule
-from suites import DISJOINT_END_TO_END
 
 FAILURE_LINES = 70
 CLEAR_LINE = "\r\033[K" if sys.stdout.isatty() else ""
@@ -25,6 +26,15 @@ def flaky_notes(results: dict[Job, Result]) -> list[str]:
     return [line[:300] for note in notes for line in note.splitlines()[:FAILURE_LINES]]
 
 
+def unfinished_by_area(results: dict[Job, Result]) -> list[str]:
+    areas = read_areas()
+    groups: dict[str, list[Result]] = {}
+    for job, result in results.items():
+        groups.setdefault(area_of(job, areas), []).append(result)
+    unfinished = {area: [result for result in group if not result.is_complete] for area, group in sorted(groups.items())}
+    return [f"{area}: {len(own)} of {len(groups[area])} jobs, with {sum(result.counts.skipped for result in own)} tests" for area, own in unfinished.items() if own]
+
+
 def warn_of_full_disk() -> None:
     hosts = Path(os.environ.get("PANAL_E2E_DIR", "/var/tmp"))
     directory = next(path for path in (hosts, *hosts.parents) if path.exists())
@@ -35,8 +45,8 @@ def warn_of_full_disk() -> None:
 
 
 class Report:
-    def __init__(self, started: float, repeat_command: str) -> None:
-        self.started, self.repeat_command = started, repeat_command
+    def __init__(self, now: Callable[[], float], repeat_command: str) -> None:
+        self.now, self.repeat_command = now, repeat_command
         self.next_progress = 0.0
 
     def progress(self, schedule: Schedule) -> None:
@@ -45,7 +55,8 @@ class Report:
             return
         self.next_progress = time.monotonic() + (1 if CLEAR_LINE else 60)
         suites = ", ".join(sorted({job.suite for job in schedule.running}))
-        line = f"{(time.time() - self.started) / 60:.0f} min: {len(schedule.waiting)} jobs waiting, {len(schedule.running)} running ({suites})"
+        optional = f" and {len(schedule.optional)} optional ones" if schedule.optional else ""
+        line = f"{self.now() / 60:.0f} min: {len(schedule.waiting)} jobs{optional} waiting, {len(schedule.running)} running ({suites})"
         print(f"{CLEAR_LINE}\033[?7l{line}\033[?7h" if CLEAR_LINE else line + "\n", end="", flush=True)
 
     def failure(self, job: Job, result: Result) -> None:
@@ -55,10 +66,10 @@ class Report:
         print("".join(f"  | {line}\n" for line in lines[first:first + FAILURE_LINES]), flush=True)
         warn_of_full_disk()
 
-    def summary(self, results: dict[Job, Result], omitted: dict[str, list[str]]) -> Counts:
-        """Returns the total."""
+    def summary(self, results: dict[Job, Result], omitted: dict[str, list[str]]) -> None:
         self.section("Skipped", lines_starting("skip", results))
         self.section("Skipped, because only `scripts/test release` runs them", [test for tests in omitted.values() for test in tests])
+        self.section("Skipped for lack of time, or because a prerequisite has failed", unfinished_by_area(results))
         self.section("These tests passed only when they were run again, and do not count as passed", flaky_notes(results))
         failed = [job for job, result in results.items() if result.counts.failed]
         self.section("Failed. To repeat a test job, run: " + self.repeat_command + " SUITE --only PART", [job.name for job in failed])
@@ -70,12 +81,8 @@ class Report:
             counts = totals[suite] = sum((result.counts for result in own), Counts(skipped=len(omitted.get(suite, []))))
             cpu_seconds = sum(result.cost.cpu_seconds for result in own)
             print(f"{suite:16}{counts.passed:8}{counts.failed:8}{counts.skipped:8}{counts.flaky:8}{cpu_seconds:8.0f}")
-        end_to_end = sum((totals.get(suite, Counts()) for suite in DISJOINT_END_TO_END), Counts())
-        if ran := end_to_end.passed + end_to_end.failed + end_to_end.flaky:
-            print(f"\n{ran} of the {ran + end_to_end.skipped} selected end-to-end tests ran.")
         total = sum(totals.values(), Counts())
-        print(f"Total time: {time.time() - self.started:.0f} s\n{total.passed} passed, {total.failed} failed, {total.skipped} skipped")
-        return total
+        print(f"Total time: {self.now():.0f} s\n{total.passed} passed, {total.failed} failed, {total.skipped} skipped")
 
     @staticmethod
     def section(title: str, lines: list[str]) -> None:

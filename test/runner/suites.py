@@ -6,18 +6,21 @@ from collections.abc import Callable
 
 from builds import CLIENTS, ROOTS, TRAEFIK, Builds, Level
 from jobs import ROOT, Job, Kind
-from records import git, lines_of
+from records import git, lines_of, read_base_commit
 
-DISJOINT_END_TO_END = ["e2e", "long", "sanitized-e2e"]  # In CI, each test is in one of them.
-END_TO_END = [*DISJOINT_END_TO_END, "debian-13"]
+END_TO_END = ["quick-e2e", "e2e", "long", "sanitized-e2e", "debian-13"]  # Each test is in exactly one of the first three.
 SANITIZED = ["sanitized-unit", "sanitized-sim", "fuzz", "sanitized-e2e"]
-COMMON = ["lint", "tidy", "e2e", "conformance", "soak", "ui", "trial"]
-CI = [*COMMON, *SANITIZED, "long", "debian-13", "traefik", "demo"]
-LEVELS = {Level.QUICK: [*COMMON, "unit", "sim", "fuzz"], Level.CI: CI, Level.RELEASE: [*CI, "unit", "sim", "ecosystem", "upgrade"]}
-ALIASES = {"sanitized": SANITIZED, "rest": CI, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
+REQUIRED_IN_CI = ["lint", "tidy", "unit", "sim", "fuzz", "quick-e2e"]
+OPTIONAL_IN_CI = ["e2e", "long", "debian-13", "conformance", "soak", "ui", "trial", "traefik", "demo"]
+ALL = ["lint", "tidy", *SANITIZED, *OPTIONAL_IN_CI]  # The sanitized suites have the tests of unit, sim and quick-e2e.
+LEVELS = {Level.QUICK: [*REQUIRED_IN_CI, "conformance", "soak", "ui", "trial"], Level.CI: [*REQUIRED_IN_CI, *OPTIONAL_IN_CI], Level.ALL: ALL,
+          Level.RELEASE: [*ALL, "unit", "sim", "quick-e2e", "ecosystem", "upgrade"]}
+ALIASES = {"sanitized": SANITIZED, "e2e": ["quick-e2e", "e2e"], "rest": ALL, "house": ["lint"], "page": ["ui"], "job": ["demo"]}
 PROPERTY_TESTS = "'*incremental*,random clusters*'"  # They take half of the time of the unit tests.
-TIDY_BASE = "e10472b1"  # Every file of this commit has passed clang-tidy. An outdated value only costs time.
 QUICK_FUZZERS = ("http", "dns", "compose", "route_labels")
+SOURCES = {"conformance": "test/conformance", "soak": "test/soak", "ui": "test/browser", "trial": "test/trial", "traefik": "test/traefik",
+           "demo": "scripts/demo", "ecosystem": "test/ecosystem", "upgrade": "test/soak"}
+UI_CHECKS = Job("lint", "ui", "ui/build --check", kind=Kind.TEST)  # It also installs the packages for the browser tests.
 
 
 def seed_ranges(first: int, total: int, size: int) -> list[tuple[str, str]]:
@@ -32,6 +35,13 @@ def runs_ui_tools(node_version: str) -> bool:
     return (20, 19) <= version < (21, 0) or version >= (22, 12)
 
 
+def ui_job(job: Job) -> Job:
+    if runs_ui_tools(subprocess.getoutput("node --version")):
+        return job
+    reason = f"{job.name} needs Node.js 20.19, or 22.12 or later, which Debian 12 does not have"
+    return Job(job.suite, job.part, f'echo "skipped: {reason}"; echo "0 passed, 0 failed, 1 skipped"', source=job.source)
+
+
 class Suites:
     def __init__(self, builds: Builds, seed: int) -> None:
         self.builds, self.level, self.seed = builds, builds.level, seed
@@ -41,18 +51,21 @@ class Suites:
         return method()
 
     def on_hosts(self, suite: str, part: str, command: str, *needs: Job, kind: Kind = Kind.TESTS) -> Job:
-        return Job(suite, part, f"export PANAL_BIN={self.builds.bin}; {command}", (CLIENTS, self.builds.programs, *needs), kind)
+        return Job(suite, part, f"export PANAL_BIN={self.builds.bin}; {command}", (CLIENTS, self.builds.programs, *needs), kind, source=SOURCES[suite])
 
     def lint(self) -> list[Job]:
-        return [Job("lint", "sources", "test/lint/class_sizes_test.py; test/lint/run"), Job("lint", "runner", "test/runner/self_test.py")]
+        return [Job("lint", "sources", "test/lint/class_sizes_test.py; test/lint/run"), Job("lint", "runner", "test/runner/self_test.py"),
+                ui_job(UI_CHECKS)]
 
     def tidy(self) -> list[Job]:
         command = 'env "$huge_pages" test/lint/tidy build'
         headers = (self.builds.plain("pch", "panal_wire"),)
         if self.level is Level.QUICK:
             return [Job("tidy", "base", f"{command} src/base/*.cc", headers)]
-        selection = f"--since {TIDY_BASE} --limit 300" if self.level is Level.CI else "--all"
-        return [Job("tidy", "self", "test/lint/tidy_test.py", kind=Kind.TEST), Job("tidy", "sources", f"{command} {selection}", headers)]
+        since = f"--since {read_base_commit()}"
+        part, selection = {Level.CI: ("changes", f"{since} --includers 20 --limit 150"), Level.ALL: ("sources", f"{since} --includers 200"),
+                           Level.RELEASE: ("all", "--all")}[self.level]
+        return [Job("tidy", "self", "test/lint/tidy_test.py", kind=Kind.TEST), Job("tidy", part, f"{command} {selection}", headers, Kind.FILES)]
 
     @staticmethod
     def unit_tests(suite: str, program: str, build: Job, property_settings: str = "") -> list[Job]:
@@ -86,7 +99,7 @@ class Suites:
         return self.simulators("sanitized-sim", "build-asan/bin/sim", self.builds.sanitized("sim"), self.seed, *totals)
 
     def fuzz(self) -> list[Job]:
-        if self.level is Level.QUICK:
+        if self.level in (Level.QUICK, Level.CI):
             build = self.builds.plain(*(f"fuzz-{name}" for name in QUICK_FUZZERS))
             return [Job("fuzz", "corpus", f"test/fuzz/run 0 {' '.join(QUICK_FUZZERS)} --build build", (build,))]
         seconds = int(os.environ.get("FUZZ_SECONDS", 60 if self.level is Level.RELEASE else 1))
@@ -108,14 +121,11 @@ class Suites:
 
     def ui(self) -> list[Job]:
         part, files = ("quick", "test/browser/{stacks,mock_service,mock_unit}_test.ts") if self.level is Level.QUICK else ("all", "")
-        if not runs_ui_tools(subprocess.getoutput("node --version")):
-            reason = "the web UI's checks and browser tests need Node.js 20.19, or 22.12 or later, which Debian 12 does not have"
-            return [Job("ui", part, f'echo "skipped: {reason}"; echo "0 passed, 0 failed, 1 skipped"')]
-        return [self.on_hosts("ui", part, f"ui/build --check; test/browser/run --ci {files}")]
+        return [ui_job(self.on_hosts("ui", part, f"test/browser/run --ci {files}", UI_CHECKS))]
 
     def trial(self) -> list[Job]:
         jobs = [self.on_hosts("trial", "self", "test/trial/self_test.py")]
-        if self.level is Level.CI:
+        if self.level in (Level.CI, Level.ALL):
             jobs.append(self.on_hosts("trial", "last-copy", "test/trial/run --no-alerts restore-old-disk damage-primary redeploy-before-restore"))
         if self.level is Level.RELEASE:
             jobs += [self.on_hosts("trial", f"seed-{n}", f"test/trial/run --seed {self.seed + n} --steps 50", kind=Kind.TEST) for n in range(10)]
