@@ -1,5 +1,8 @@
 // One run of the cluster simulator. The seed selects the cluster's shape, the faults and the users' requests.
 // After the faults stop, the cluster must converge and then stop writing. Last, its alerts are judged.
+//
+// Three in ten swarms use WireGuard. faults.cc has the faults, workload.cc the users, and the *_checker.cc
+// files the invariants. alerts/alert_trial.h and stacks/deployment_trial.h describe the end of a run.
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,5 +1,10 @@
 // Sets up a swarm's alerts, and judges them at the end of a run: routine work must raise none, and every
 // lasting fault must raise one.
+//
+// All services are removed first. The alerts have a delay of 20 seconds, and Raft's heartbeat is slowed to
+// 500 ms. Routine work includes updates, a drain, restarts, a roaming node that sleeps, and a server that
+// listens after three minutes. Each of one to three lasting faults must be alerted within four minutes, while
+// a roaming node may sleep and the leader may restart.
 #pragma once
 #include "sim/alerts/operator.h"
 

@@ -6,6 +6,15 @@
 // the power fails. Every tenth seed also checks determinism, runs the cases of fixed_cases.h, and repeats a
 // short workload once for each of its I/O calls, with a daemon crash at that call. Every run ends with the
 // checks of checker.h.
+//
+// Besides those, it checks the following:
+//
+// - Every process has a recorded run. No container runs twice at once, and no task runs again.
+// - `kill` and `exec` are not refused in the middle of a transition.
+// - Acknowledged commands survive a daemon crash, and synced ones a power loss. A daemon restart ends no
+//   container.
+//
+// It omits log files, attached streams, user namespaces, overlays, calls that hang and failed teardowns.
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,5 +1,8 @@
 // Decides which paths the simulated network makes possible, and checks the devices and the daemons' reports
 // against that. It tests paths with packets of its own. Each check returns its first violation, or "".
+//
+// On up to four sites, every possible path must come up within 60 seconds, and never through a worker. A
+// daemon restart must lose no packet, and a failed relay none on direct paths.
 #pragma once
 #include "sim/paths/swarm.h"
 

@@ -1,5 +1,13 @@
-// Judges the project's orders and results by the containers on the machines. docs/internals/testing.md lists
-// the rules.
+// Judges the project's orders and results by the containers on the machines.
+//
+// - Every deployment ends. A sound release succeeds and a broken one is undone, unless the home loses power
+//   or a fault lasts 20 seconds or more.
+// - After a success or a verified undo, the containers and tasks of that release serve, no others remain, and
+//   the history names the same images.
+// - The home never carries out an order after a later one, and no service starts before its dependencies.
+// - No rollback or undo runs a finished command, and a deployment removes an obsolete service only if it
+//   succeeds.
+// - A failure that no client has received is a problem, and all managers have the same store.
 #pragma once
 #include <list>
 

@@ -1,4 +1,9 @@
 // Draws the releases of the simulated stack. A sound one can always succeed, and a broken one never can.
+//
+// The stack has a database with a local volume or a bind mount, a migration as a job or a one-time command, a
+// web server with a port or a route, a worker, dependencies, secrets and the options of a cluster volume. A
+// release has new images, renames, removals, or a one-time command that becomes a job. A broken image
+// crashes, exits with 0, fails its health check, listens elsewhere or never, is missing, or has no node.
 #pragma once
 #include "sim/random.h"
 #include "sim/stacks/stack_file.h"

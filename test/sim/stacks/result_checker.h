@@ -5,6 +5,9 @@
 // - A failure that no client has received is alerted, and no other deployment is a problem.
 //
 // It keeps the last working release by itself, and does not read it from the stack's history.
+//
+// A success also needs a finished migration. An undo also restores the specs, secrets and volume options,
+// apart from the others' writes, and a failed --wait prunes nothing.
 #pragma once
 #include <list>
 

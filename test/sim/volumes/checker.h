@@ -9,6 +9,10 @@
 // - A primary with a restored disk starts no database while it can reach a newer replica.
 // - In the end, every other row is in a diverged volume or a named snapshot, unless its node was removed, and
 //   no node keeps snapshots that it does not need.
+//
+// Without other faults, a dead primary must be replaced within 40 seconds, a graceful daemon restart must
+// pause no database, and a verification must repair a bad sector. The simulator omits adoption and the expiry
+// of schedules, models checksums only by their result, and slows Raft's heartbeat to 600 ms.
 #pragma once
 #include "sim/volumes/host.h"
 
