@@ -54,9 +54,9 @@ def certificate(folder, address="127.0.0.1", domain="localhost"):
     def openssl(*words):
         run("openssl", *words)
     ca, key, request, cert = (os.path.join(folder, name) for name in ("ca.crt", "server.key", "server.csr", "server.crt"))
-    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", "/CN=test CA", "-keyout", folder + "/ca.key", "-out", ca)
+    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30", "-subj", "/CN=test CA", "-keyout", folder + "/ca.key", "-out", ca)
     openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=registry", "-addext", f"subjectAltName=IP:{address},DNS:{domain}", "-keyout", key, "-out", request)
-    openssl("x509", "-req", "-in", request, "-CA", ca, "-CAkey", folder + "/ca.key", "-CAcreateserial", "-days", "2", "-copy_extensions", "copy", "-out", cert)
+    openssl("x509", "-req", "-in", request, "-CA", ca, "-CAkey", folder + "/ca.key", "-CAcreateserial", "-days", "30", "-copy_extensions", "copy", "-out", cert)
     return ca, key, cert
 
 
@@ -92,7 +92,7 @@ class Registry:
                 file.write(f"{USER}:{bcrypt_of(PASSWORD)}\n")
             config["auth"] = {"htpasswd": {"realm": "test", "path": self.folder + "/htpasswd"}}
         if self.auth == "token":
-            run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=tokens", "-keyout", self.folder + "/token.key", "-out", self.folder + "/token.crt")
+            run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj", "/CN=tokens", "-keyout", self.folder + "/token.key", "-out", self.folder + "/token.crt")
             self.spawn(sys.executable, os.path.realpath(__file__), "tokens", self.address, str(self.port + 100), self.folder, log="tokens.log")
             config["auth"] = {"token": {"realm": f"http://{self.address}:{self.port + 100}/token", "service": "test registry", "issuer": "test issuer", "rootcertbundle": self.folder + "/token.crt"}}
         with open(self.folder + "/config.yml", "w") as file:

@@ -127,6 +127,7 @@ class Suites:
         jobs = [self.on_hosts("trial", "self", "test/trial/self_test.py")]
         if self.level in (Level.CI, Level.ALL):
             jobs.append(self.on_hosts("trial", "last-copy", "test/trial/run --no-alerts restore-old-disk damage-primary redeploy-before-restore"))
+            jobs.append(self.on_hosts("trial", "aging", "test/trial/run --no-alerts pass-days"))
         if self.level is Level.RELEASE:
             jobs += [self.on_hosts("trial", f"seed-{n}", f"test/trial/run --seed {self.seed + n} --steps 50", kind=Kind.TEST) for n in range(10)]
         return jobs

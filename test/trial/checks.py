@@ -28,7 +28,7 @@ class Trial:
 
     def __init__(self, household: Household, watch: PasswordWatch, checks_alerts: bool) -> None:
         self.household, self.machines, self.watch = household, household.machines, watch
-        self.ledger = Ledger()
+        self.ledger = Ledger(self.machines.calendar.now)
         self.data = Data(household, self.ledger)
         self.outside = household.outside
         self._checks_alerts = checks_alerts
@@ -79,7 +79,7 @@ class Trial:
 
     def wait_until_working(self) -> None:
         """Ignores the doctor, for a fault that Panal may or may not have noticed yet."""
-        began_at = time.time()
+        began_at = self.machines.calendar.now()
         self.household.wait(lambda: not find_faults(self.household, self.data, began_at), "all probes succeed")
 
     def crash_loop_seconds(self, problems: list[Problem]) -> int:
@@ -93,7 +93,7 @@ class Trial:
         """Follows the doctor's fixes until it and the probes find nothing. Nothing is repaired unless the doctor reports a problem."""
         doctor = Doctor(self.household)
         start = changed_at = time.monotonic()
-        began_at, previous = time.time(), None
+        began_at, previous = self.machines.calendar.now(), None
         while True:
             problems, faults = doctor.problems(), find_faults(self.household, self.data, began_at)
             self.data.record_named_copies()

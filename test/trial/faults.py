@@ -1,7 +1,6 @@
 """Failures of machines, disks and networks. Most steps leave the repair to the doctor's fixes."""
 
 import contextlib
-import time
 from random import Random
 
 from checks import Trial, Violation
@@ -88,7 +87,7 @@ def fill_disk(trial: Trial, random: Random) -> None:
     def repair() -> None:
         trial.machines.disks[node].remove_filler()
         if node == MANAGER:
-            trial.household.manager_disk_freed_at = time.time()
+            trial.household.manager_disk_freed_at = trial.machines.calendar.now()
     trial.machines.disks[node].fill()
     trial.household.chores.append(Chore(f"the disk of node{node} is full", repair))
 
@@ -174,7 +173,7 @@ def hang_share(trial: Trial, random: Random) -> None:
 def lose_everything(trial: Trial, _: Random) -> None:
     """A fire takes all machines. The operator has only the recovery key and the SSH key, and the new servers get other addresses."""
     household, machines = trial.household, trial.machines
-    backed_up_at = time.time()
+    backed_up_at = trial.machines.calendar.now()
     household.back_up_off_site()
     if not trial.outside.has_complete_backup():
         raise Violation(f"the backup is not complete: {household.backup_status()['State']['Last']}")

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import lab
 import net
+from aging import Calendar
 from disk import Disk
 from sites import CLIENT, Site, SiteCluster
 from talk import Result
@@ -22,7 +23,8 @@ def number_of(hostname: str) -> int:
 
 
 class Machines(SiteCluster):
-    def __init__(self) -> None:
+    def __init__(self, calendar: Calendar) -> None:
+        self.calendar = calendar
         places = {MANAGER: "home", **dict.fromkeys(SERVERS, "home"), LAPTOP: "cafe"}
         super().__init__(managers=1, workers=3, sites={"home": HOME, "cafe": Site(prefix="192.168.7")}, places=places)
         self.host(LAPTOP).engine_environment["PANAL_PLATFORM"] = "linux/arm64"
@@ -53,7 +55,8 @@ class Machines(SiteCluster):
 
 
 @contextlib.contextmanager
-def start_machines() -> Iterator[Machines]:
+def start_machines(can_age: bool) -> Iterator[Machines]:
     """The doctor expects a name server, although the household looks up no names."""
-    with Machines() as machines, net.name_server(machines.switch, {}, netns="host", address=CLIENT):
+    calendar = Calendar()  # Its library displaces the one that the daemon preloads into conmon and crun.
+    with calendar if can_age else contextlib.nullcontext(), Machines(calendar) as machines, net.name_server(machines.switch, {}, netns="host", address=CLIENT):
         yield machines

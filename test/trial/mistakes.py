@@ -98,13 +98,13 @@ def redeploy_before_restore(trial: Trial, _: Random) -> None:
     """Both servers are lost. The operator deploys the stack again, and thinks of the backups only afterwards."""
     household = trial.household
     backups = take_scheduled_backups(trial)
-    backed_up_at = time.time()
+    backed_up_at = trial.machines.calendar.now()
     household.deploy()
     trial.data.write()
     for node in SERVERS:
         destroy_disk(trial, node)
     print(f"    {trial.ledger.release_writes_after(backed_up_at)} writes were newer than the backups", flush=True)
-    backups = {volume: date_back(path) for volume, path in backups.items()}
+    backups = {volume: date_back(path, backed_up_at) for volume, path in backups.items()}
 
     for node in SERVERS:
         rejoin(trial, node)
@@ -145,9 +145,9 @@ def take_scheduled_backups(trial: Trial) -> dict[str, str]:
     return {volume: household.wait(lambda: household.backups(volume), f"{volume} has a backup")[-1] for volume in VOLUMES}
 
 
-def date_back(path: str) -> str:
-    """Renames a backup as if it had been written a day earlier, because the trial cannot advance the clock."""
-    today = datetime.datetime.now(datetime.UTC)
+def date_back(path: str, written_at: float) -> str:
+    """Renames a backup as if it had been written a day earlier."""
+    today = datetime.datetime.fromtimestamp(written_at, datetime.UTC)
     directory, name = os.path.split(path)
     older = os.path.join(directory, name.replace(f"{today:%Y%m%d}", f"{today - datetime.timedelta(days=1):%Y%m%d}"))
     os.rename(path, older)

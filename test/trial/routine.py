@@ -119,4 +119,22 @@ def await_job(trial: Trial, _: Random) -> None:
     trial.household.wait(lambda: completed() - before, "the cron job runs")
 
 
-STEPS = (deploy, rebuild, prune, roll_back, roll_back_stack, drain, promote, rotate_keys, back_up, back_up_off_site, switch_transport, await_job)
+def pass_days(trial: Trial, random: Random) -> None:
+    """The scheduled work catches up by itself, and the stack can still be deployed."""
+    household, calendar = trial.household, trial.machines.calendar
+    days = random.randint(1, 8)
+    print(f"    {days} days", flush=True)
+    earlier = {volume: set(household.backups(volume)) for volume in VOLUMES}
+    last_backup = household.backup_status()["State"]["Last"]["ID"]
+    calendar.advance(days)
+    household.wait(lambda: all(set(household.backups(volume)) - earlier[volume] for volume in VOLUMES), "each volume has a new daily backup")
+
+    def has_backed_up() -> bool:
+        last = household.backup_status()["State"]["Last"]
+        return bool(last.get("FinishedAt")) and last["ID"] != last_backup
+    household.wait(has_backed_up, "the overdue off-site backup ends")
+    deploy(trial, random)
+
+
+STEPS = (deploy, rebuild, prune, roll_back, roll_back_stack, drain, promote, rotate_keys, back_up, back_up_off_site, switch_transport, await_job,
+         pass_days)
