@@ -26,7 +26,7 @@ import records  # noqa: E402
 from areas import prioritize  # noqa: E402
 from builds import Builds, Level  # noqa: E402
 from end_to_end import EndToEnd  # noqa: E402
-from jobs import ROOT, Cost, Counts, Job, Result  # noqa: E402
+from jobs import ROOT, Cost, Counts, Job, Kind, Result  # noqa: E402
 from processes import LOGS, LocalMachine  # noqa: E402
 from report import Report, lines_starting, warn_of_full_disk  # noqa: E402
 from run import run_with_retries  # noqa: E402
@@ -106,6 +106,13 @@ def reject_unknown_flaky(result: Result, known: set[str]) -> Result:
     return dataclasses.replace(result, counts=dataclasses.replace(result.counts, failed=result.counts.failed + result.counts.flaky, flaky=0))
 
 
+def updated_costs(costs: dict[str, Cost], results: dict[Job, Result]) -> dict[str, Cost]:
+    """The cost of a build or a download only grows, because the budget must hold with a cold cache."""
+    measured = {job: result.cost for job, result in results.items() if result.is_complete and not result.counts.failed}
+    return costs | {job.name: cost for job, cost in measured.items()
+                    if job.kind is not Kind.STEP or cost.cpu_seconds > costs.get(job.name, Cost(1, 1)).cpu_seconds}
+
+
 def move_base(tested_commit: str) -> None:
     if tested_commit and tested_commit == records.committed_sources():
         records.write_base_commit(tested_commit)
@@ -139,7 +146,7 @@ def run_jobs(options: argparse.Namespace, jobs: list[Job], seed: int, machine: L
             if result.counts.failed:
                 report.failure(job, result)
     if options.update_costs:
-        records.write_costs(costs | {job.name: result.cost for job, result in results.items() if result.is_complete and not result.counts.failed})
+        records.write_costs(updated_costs(costs, results))
     return results
 
 

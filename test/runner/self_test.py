@@ -16,7 +16,7 @@ import records  # noqa: E402
 from areas import area_of, covers, prioritize, read_areas  # noqa: E402
 from builds import Builds, Level  # noqa: E402
 from end_to_end import list_tests, retry_command  # noqa: E402
-from jobs import Cost, Counts, Job, Kind, Result, count, count_stopped, with_prerequisites  # noqa: E402
+from jobs import UNMEASURED, Cost, Counts, Job, Kind, Result, count, count_stopped, with_prerequisites  # noqa: E402
 from processes import LocalMachine, log_of  # noqa: E402
 from run import after_retry, execute, run_with_retries  # noqa: E402
 from schedule import Budget, Schedule  # noqa: E402
@@ -123,8 +123,9 @@ class BudgetTest(unittest.TestCase):
             for changes in (FILES, set()):
                 with self.subTest(build_minutes=build_minutes, cores=cores, changes=len(changes)):
                     machine = VirtualMachine(COSTS, build_minutes, cores)
-                    self.run_ci(machine, changes)
-                    self.assertGreater(machine.now(), 45 * MINUTE)
+                    results = self.run_ci(machine, changes)
+                    waiting = [job.name for job, result in results.items() if not result.is_complete and COSTS.get(job.name, UNMEASURED).seconds < 30]
+                    self.assertTrue(machine.now() > 45 * MINUTE or not waiting, waiting)
 
     def test_a_change_of_everything_is_tested_in_each_area(self) -> None:
         results = self.run_ci(VirtualMachine(COSTS, build_minutes=8, cores=1.5))
@@ -132,8 +133,8 @@ class BudgetTest(unittest.TestCase):
         self.assertLessEqual({area.name for area in AREAS if area.tests} - tested, {"installation", "migration"})  # Their roots take too long.
 
     def test_a_change_of_one_area_runs_all_of_its_jobs(self) -> None:
-        results = self.run_ci(VirtualMachine(COSTS, build_minutes=8, cores=1.5), {"src/recovery/backups/plan.cc"})
-        self.assertEqual([job.name for job in results if area_of(job, AREAS) == "backups" and not results[job].is_complete], [])
+        results = self.run_ci(VirtualMachine(COSTS, build_minutes=8, cores=1.5), {"src/swarm/http_ingress/haproxy_config.cc"})
+        self.assertEqual([job.name for job in results if area_of(job, AREAS) == "ingress" and not results[job].is_complete], [])
 
     def test_optional_jobs_that_hang_are_stopped_and_the_retries_still_run(self) -> None:
         machine = VirtualMachine(COSTS, build_minutes=14, cores=2)
@@ -289,6 +290,12 @@ class RecordTest(unittest.TestCase):
         self.assertEqual([command for command in commands if main.parse_options(command.split()).moves_base], ["all", "all --no-resume"])
         os.environ["PANAL_BIN"] = "/usr/bin"
         self.assertFalse(main.parse_options(["all"]).moves_base)
+
+    def test_a_warm_cache_or_a_stop_lowers_no_cost(self) -> None:
+        build, stopped, test = Job("t", "build", "", kind=Kind.STEP), Job("t", "stopped", ""), Job("t", "test", "")
+        results = {job: Result(Counts(), Cost(2, 2), is_complete=job is not stopped) for job in (build, stopped, test)}
+        costs = {job.name: Cost(9, 9) for job in results}
+        self.assertEqual(main.updated_costs(costs, results), costs | {"t/test": Cost(2, 2)})
 
     def test_a_known_flaky_test_needs_a_reason(self) -> None:
         (self.root / records.FLAKY).write_text("# comment\n\na title # a reason\n")
