@@ -45,7 +45,7 @@ std::string included_value_key(std::string_view section, const std::string& key,
 
 std::string home_dir_of(const Variables& variables) {
   const auto home = variables.find("HOME");
-  return home == variables.end() ? "/" : home->second;
+  return home == variables.end() ? "" : home->second;
 }
 
 Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names) {

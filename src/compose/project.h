@@ -60,7 +60,7 @@ struct Project {
 // stored under a key that names the secret or config as well as its variable.
 std::string included_value_key(std::string_view section, const std::string& key, const YamlNode& definition);
 
-// Returns the directory that "~" stands for.
+// Returns the directory that "~" stands for, or an empty string if none is known.
 std::string home_dir_of(const Variables& variables);
 // Fails if two of the named services have the same `container_name`.
 Result<> check_container_names(const YamlNode& services, const std::vector<std::string>& names);

@@ -130,7 +130,9 @@ Result<> Checkout::examine(const std::string& directory, const compose::ReleaseC
 }
 
 Result<> Checkout::examine(const compose::LoadOptions& options) {
-  return examine(options, compose::read_project_file, std::identity());
+  compose::LoadOptions lenient = options;
+  lenient.allows_unknown_home = true;  // The project's home may provide one.
+  return examine(lenient, compose::read_project_file, std::identity());
 }
 
 Result<> Checkout::check_swarm_part(const compose::Project& whole, const compose::Project& part) const {

@@ -13,7 +13,9 @@ LoadOptions ProjectInputs::load_options() const {
           .profiles = profiles,
           .name = name,
           .working_dir = working_dir,
-          .environment = environment};
+          .environment = environment,
+          // record_project() drops HOME if the project is the same without it.
+          .allows_unknown_home = true};
 }
 
 ReadFile make_recorded_reader(const ProjectInputs& inputs) {
@@ -49,7 +51,9 @@ static bool is_compose_setting(const std::string& variable) {
 
 Result<Project> record_project(ProjectInputs& inputs, const ReadFile& read) {
   const auto texts = std::make_shared<std::map<std::string, std::string>>();
-  TRY(Project project, load_project(inputs.load_options(), [texts, read](const std::string& path) {
+  LoadOptions options = inputs.load_options();
+  options.allows_unknown_home = false;
+  TRY(Project project, load_project(options, [texts, read](const std::string& path) {
         Result<std::string> text = read(path);
         if (text) (*texts)[path] = *text;
         return text;

@@ -29,4 +29,16 @@ TEST_CASE(
   CHECK(is_same_project(*project, *again));
 }
 
+TEST_CASE("a recorded project loads without the home directory that only a disabled service needs") {
+  const ReadFile read =
+      make_test_reader({{"/p/shop/compose.yaml",
+                         "services: {a: {image: b}, c: {image: b, profiles: [p], volumes: ['~/c:/c']}}"}});
+  ProjectInputs inputs{.working_dir = "/p/shop"};
+  CHECK_FALSE(record_project(inputs, read));
+  inputs.environment = {{"HOME", "/home/a"}};
+  REQUIRE(record_project(inputs, read));
+  CHECK(inputs.environment.empty());
+  CHECK(load_recorded_project(inputs));
+}
+
 }  // namespace panal::compose

@@ -12,20 +12,22 @@ namespace {
 constexpr std::string_view kSections[] = {"networks", "volumes", "secrets", "configs"};
 
 // Resolves the host path of a local volume that is a bind mount, as in `driver_opts: {o: bind, device: ./x}`.
-void resolve_bind_device(YamlNode& volume, const NormalizeContext& paths) {
+Result<> resolve_bind_device(YamlNode& volume, const NormalizeContext& paths, const SourceFiles& sources) {
   YamlNode* options = volume.find("driver_opts");
   const std::string driver = volume.text_of("driver");
-  if (!options || (!driver.empty() && driver != "local")) return;
+  if (!options || (!driver.empty() && driver != "local")) return {};
   const std::vector<std::string> mount_options = split(options->text_of("o"), ',');
   const bool is_bind = std::ranges::find(mount_options, "bind") != mount_options.end();
   YamlNode* device = options->find("device");
-  if (is_bind && device && !device->text.empty()) device->text = paths.resolve(device->text);
+  if (!is_bind || !device || device->text.empty()) return {};
+  TRY(device->text, paths.resolve(device->text, device->mark, sources));
+  return {};
 }
 
 // Gives each unnamed resource the name PROJECT_KEY, or KEY if it is external. Also converts the deprecated
 // `external.name` and resolves the host paths of bind volumes.
-void name_resources(YamlNode& model, const std::string& project, const NormalizeContext& paths,
-                    SourceFiles& sources) {
+Result<> name_resources(YamlNode& model, const std::string& project, const NormalizeContext& paths,
+                        SourceFiles& sources) {
   for (const std::string_view section : kSections) {
     YamlNode* resources = model.find(section);
     if (!resources) continue;
@@ -44,9 +46,10 @@ void name_resources(YamlNode& model, const std::string& project, const Normalize
       if (resource.text_of("name").empty())
         resource.at("name") =
             YamlNode::string(is_external ? entry.key : project + "_" + entry.key, entry.mark);
-      if (section == "volumes") resolve_bind_device(resource, paths);
+      if (section == "volumes") TRYV(resolve_bind_device(resource, paths, sources));
     }
   }
+  return {};
 }
 
 // Adds an implicit `service_started` dependency on `other`, unless `depends_on` already has an entry for it.
@@ -178,7 +181,7 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const Normal
     if (networks.is_null()) networks = YamlNode::map();
     networks.at("default");
   }
-  name_resources(model, project, paths, sources);
+  TRYV(name_resources(model, project, paths, sources));
   return {};
 }
 

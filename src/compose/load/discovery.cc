@@ -7,6 +7,7 @@
 #include "base/text_encoding.h"
 #include "compose/load/env_file.h"
 #include "compose/spec/scalars.h"
+#include "compose/spec/sources.h"
 
 namespace panal::compose {
 namespace {
@@ -30,18 +31,22 @@ class FileFinder {
     if (reads_dot_env && options_.files.empty())
       TRYV(add_dot_env(out_.variables, options_.working_dir, read_));
     TRYV(find_files());
-    if (!options_.project_dir.empty())
-      out_.dir = absolute_path(options_.project_dir);
-    else
+    if (!options_.project_dir.empty()) {
+      TRY(out_.dir, absolute_path(options_.project_dir));
+    } else {
       out_.dir =
           out_.files.empty() || out_.files[0] == "-" ? options_.working_dir : parent_dir(out_.files[0]);
+    }
     if (reads_dot_env) TRYV(add_dot_env(out_.variables, out_.dir, read_));
     return std::move(out_);
   }
 
  private:
-  std::string absolute_path(std::string_view path) const {
-    return "/" + clean_path(resolve_path(options_.working_dir, path, home_dir_of(options_.environment)));
+  Result<std::string> absolute_path(std::string_view path) const {
+    const SourceFiles sources(options_.allows_unknown_home);
+    TRY(const std::string resolved,
+        sources.resolve({}, options_.working_dir, path, home_dir_of(options_.environment)));
+    return "/" + clean_path(resolved);
   }
   std::string variable(const std::string& name) const {
     const auto entry = out_.variables.find(name);
@@ -59,7 +64,9 @@ class FileFinder {
     if (names.empty() && !variable("COMPOSE_ENV_FILES").empty())
       names = split(variable("COMPOSE_ENV_FILES"), ',');
     uses_default_env_file_ = names.empty();
-    for (const std::string& name : names) out_.env_files.push_back(absolute_path(name));
+    for (const std::string& name : names) {
+      TRY(out_.env_files.emplace_back(), absolute_path(name));
+    }
     return add_env_files(out_.variables, out_.env_files, read_);
   }
 
@@ -71,11 +78,13 @@ class FileFinder {
       const std::string separator = variable("COMPOSE_PATH_SEPARATOR");
       names = split(variable("COMPOSE_FILE"), separator.empty() ? ':' : separator[0]);
     }
-    for (const std::string& name : names) out_.files.push_back(name == "-" ? name : absolute_path(name));
+    for (const std::string& name : names) {
+      TRY(out_.files.emplace_back(), name == "-" ? Result<std::string>(name) : absolute_path(name));
+    }
     if (!names.empty()) return {};
-    for (std::string dir = options_.project_dir.empty() ? options_.working_dir
-                                                        : absolute_path(options_.project_dir);
-         ; dir = parent_dir(dir)) {
+    TRY(const std::string start, options_.project_dir.empty() ? Result<std::string>(options_.working_dir)
+                                                              : absolute_path(options_.project_dir));
+    for (std::string dir = start;; dir = parent_dir(dir)) {
       if (add_files_in(dir)) return {};
       if (dir == "/") break;
     }

@@ -128,7 +128,7 @@ class EnvironmentResolver {
   // Reads an env file or a label file. A missing optional file counts as empty.
   Result<std::string> read_file(const std::string& written_path, const YamlMark& mark,
                                 Presence presence) const {
-    const std::string path = resolve_path(context_.dir, written_path, home_dir_of(variables_));
+    TRY(const std::string path, sources_.resolve(mark, context_.dir, written_path, home_dir_of(variables_)));
     auto text = read_normalized_text(read_, path);
     if (text) return text;
     if (text.error().code != Code::kNotFound) return sources_.invalid(mark, text.error().message);

@@ -206,10 +206,10 @@ class FileLoader {
     const std::string file = extends->text_of("file");
     const std::string base_name = extends->text_of("service");
     service.erase("extends");
+    TRY(const std::string base_path,
+        sources_.resolve(mark, base_dir_of(path), file, home_dir_of(scope_.variables)));
     auto base = file.empty() ? resolve_extends(base_name, services, earlier, path, chain)
-                             : resolve_extends_from_file(
-                                   resolve_path(base_dir_of(path), file, home_dir_of(scope_.variables)),
-                                   base_name, chain);
+                             : resolve_extends_from_file(base_path, base_name, chain);
     // A missing file or base service is reported at the position of `extends`.
     if (!base && base.error().code == Code::kNotFound)
       return sources_.invalid(mark, "services." + name + ".extends: " + base.error().message);
@@ -275,11 +275,15 @@ class FileLoader {
 
   // Loads one `include` entry of the file at `path`, with its own project directory and env files.
   Result<YamlNode> load_include(const YamlNode& include, const std::string& path) {
-    const std::string home = home_dir_of(scope_.variables);
+    const auto resolve = [this, &include](const std::string& written) {
+      return sources_.resolve(include.mark, scope_.dir, written, home_dir_of(scope_.variables));
+    };
     std::vector<std::string> files;
     if (!include.is_map()) return sources_.invalid(include.mark, "include requires a path");
-    for (const YamlNode& item : include.find("path")->items)
-      files.push_back("/" + clean_path(resolve_path(scope_.dir, item.text, home)));
+    for (const YamlNode& item : include.find("path")->items) {
+      TRY(const std::string file, resolve(item.text));
+      files.push_back("/" + clean_path(file));
+    }
     if (files.empty()) return sources_.invalid(include.mark, "include requires a path");
     std::vector<std::string> include_chain = include_chain_;
     include_chain.push_back(path);
@@ -291,13 +295,14 @@ class FileLoader {
     LoadScope include_scope = scope_;
     // The included file's paths are relative to another directory, so they must always be resolved.
     include_scope.skip_path_resolution = false;
-    include_scope.dir = dir.empty() ? parent_dir(files[0]) : resolve_path(scope_.dir, dir, home);
+    TRY(include_scope.dir, resolve(dir.empty() ? parent_dir(files[0]) : dir));
     const YamlNode* env_files = include.find("env_file");
     if (env_files) {
       std::vector<std::string> paths;
       paths.reserve(env_files->items.size());
-      for (const YamlNode& item : env_files->items)
-        paths.push_back(resolve_path(scope_.dir, item.text, home));
+      for (const YamlNode& item : env_files->items) {
+        TRY(paths.emplace_back(), resolve(item.text));
+      }
       TRYV(add_env_files(include_scope.variables, paths, read_));
     } else {
       TRYV(add_dot_env(include_scope.variables, include_scope.dir, read_));

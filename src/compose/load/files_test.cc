@@ -103,6 +103,25 @@ TEST_CASE("line endings, byte order marks and UTF-16 do not change the project")
                      "s") == expected);
 }
 
+TEST_CASE("a path in the home directory is refused without HOME") {
+  for (const std::string text :
+       {"services: {a: {image: b, volumes: ['~/srv:/data']}}",
+        "services: {a: {image: b, volumes: [{type: bind, source: '~', target: /data}]}}",
+        "services: {a: {image: b, env_file: [{path: ~/env, required: false}]}}",
+        "services: {a: {build: ~/app}}", "services: {a: {build: {context: ., ssh: [key=~/key]}}}",
+        "services: {a: {build: {context: ., additional_contexts: {c: ~/c}}}}",
+        "services: {a: {extends: {file: ~/base.yaml, service: a}}}", "secrets: {a: {file: ~/key}}",
+        "volumes: {a: {driver_opts: {o: bind, device: ~/data}}}", "include: [~/base.yaml]"}) {
+    CAPTURE(text);
+    CHECK(load_error(load_test_project(text)).contains("needs a home directory"));
+    CHECK(load_error(load_test_project(text, {{"HOME", ""}})).contains("needs a home directory"));
+    CHECK_FALSE(
+        load_error(load_test_project(text, {{"HOME", "/home/a"}})).contains("needs a home directory"));
+  }
+  CHECK(load_error(load_test_project(TestFiles{}, {.files = {"~/compose.yaml"}}))
+            .contains("needs a home directory"));
+}
+
 TEST_CASE("a syntax or encoding error includes its position and a hint") {
   CHECK(load_error(load_test_project("services:\n  s: {image: b\xfcro}\n")) ==
         "/p/shop/compose.yaml: line 2, column 15: byte 0xfc is not valid UTF-8: save the file as UTF-8");

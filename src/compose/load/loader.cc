@@ -93,13 +93,14 @@ std::set<std::string> find_awaited_services(const YamlNode& services) {
 
 // Reads the files that `security_opt` names into `project.seccomp_profiles`. A read error is stored as the
 // profile's result, and is reported only when a container needs the profile.
-void read_seccomp_profiles(Project& project, const NormalizeContext& paths, const ReadFile& read) {
+void read_seccomp_profiles(Project& project, const NormalizeContext& paths, const ReadFile& read,
+                           const SourceFiles& sources) {
   for (const YamlEntry& service : project.section("services").entries) {
     for (const YamlNode& item : field_or_empty(service.value, "security_opt").items) {
       const SecurityOption option(item.text);
       if (!option.names_seccomp_file() || project.seccomp_profiles.contains(option.value)) continue;
-      project.seccomp_profiles.emplace(
-          option.value, read_utf8_text(read, resolve_path(paths.base_dir, option.value, paths.home_dir)));
+      const auto path = sources.resolve(item.mark, paths.base_dir, option.value, paths.home_dir);
+      project.seccomp_profiles.emplace(option.value, path ? read_utf8_text(read, *path) : path);
     }
   }
 }
@@ -138,7 +139,7 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
   TRYV(normalize_object(model, kFileSchema, "", paths, sources));
   omit_empty_fields(model, kFileSchema);
   project.awaited_services = find_awaited_services(project.section("services"));
-  if (!is_stack) read_seccomp_profiles(project, paths, read);
+  if (!is_stack) read_seccomp_profiles(project, paths, read, sources);
   return {};
 }
 
@@ -171,7 +172,7 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
   out.variables["COMPOSE_PROJECT_NAME"] = out.name;
   out.dialect = options.dialect;
 
-  SourceFiles sources;
+  SourceFiles sources(options.allows_unknown_home);
   for (const std::string& warning : files.warnings) sources.warn(warning);
   const LoadScope scope{
       out.dir,         out.variables,       options.skip_interpolation, options.skip_path_resolution,

@@ -24,6 +24,7 @@ struct LoadOptions {
   bool skip_consistency_check = false;  // --no-consistency
   bool keep_unused_resources = false;   // --all-resources
   bool is_stack_name = false;           // skips the validation of `name`, since stacks allow upper case
+  bool allows_unknown_home = false;     // without HOME, "~" is the root instead of an error
   Dialect dialect = Dialect::kCompose;
   MergeRules merge_rules = MergeRules::kCompose2;
   // If this is set, only these services' `env_file` entries are read. The other services keep the field.

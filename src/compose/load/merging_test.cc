@@ -178,6 +178,14 @@ TEST_CASE("an included project has its own directory and variables") {
   CHECK(service_yaml(load_test_project(files), "db").find("image: b:fromdb\n") != std::string::npos);
 }
 
+TEST_CASE("an unknown key in `include` is only a warning") {
+  const auto project =
+      load_test_project(TestFiles{{"/p/shop/compose.yaml", "include: [{path: web.yaml, extra_hosts: [a]}]"},
+                                  {"/p/shop/web.yaml", "services: {web: {image: a}}"}});
+  REQUIRE(service_yaml(project, "web") == "image: a\n");
+  CHECK(project->warnings == std::vector<std::string>{"Ignoring unsupported option include.0.extra_hosts"});
+}
+
 TEST_CASE("an override file can change an included service, but the including file cannot") {
   TestFiles files = kIncluding;
   files["/p/shop/compose.yaml"] += "  db: {tty: true}\n";

@@ -127,13 +127,16 @@ Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
 }
 
 // Makes the paths in "ID=PATH[,PATH...]" absolute.
-std::string resolve_ssh_paths(const std::string& item, const NormalizeContext& context) {
-  const size_t equals = item.find('=');
-  if (equals == std::string::npos || (context.skip_interpolation && item.contains('$'))) return item;
-  std::vector<std::string> paths = split(item.substr(equals + 1), ',');
-  for (std::string& path : paths)
-    if (!path.empty()) path = context.resolve(path);
-  return item.substr(0, equals + 1) + join(paths, ",");
+Result<> resolve_ssh_paths(YamlNode& item, const FieldContext& ctx) {
+  const size_t equals = item.text.find('=');
+  if (equals == std::string::npos || (ctx.paths.skip_interpolation && item.text.contains('$'))) return {};
+  std::vector<std::string> paths = split(item.text.substr(equals + 1), ',');
+  for (std::string& path : paths) {
+    if (path.empty()) continue;
+    TRY(path, ctx.paths.resolve(path, item.mark, ctx.sources));
+  }
+  item.text = item.text.substr(0, equals + 1) + join(paths, ",");
+  return {};
 }
 
 // Converts `build.ssh` to a list of "default" or "id=path" items.
@@ -149,7 +152,7 @@ Result<> normalize_ssh_keys(YamlNode& node, const FieldContext& ctx) {
   }
   TRYV(wrap_in_list(node, ctx));
   TRYV(check_string_items(node, ctx));
-  for (YamlNode& item : node.items) item.text = resolve_ssh_paths(item.text, ctx.paths);
+  for (YamlNode& item : node.items) TRYV(resolve_ssh_paths(item, ctx));
   return {};
 }
 
@@ -166,7 +169,9 @@ Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx) {
   for (YamlNode& item : node.items) {
     // Compose 5's merge compares items as they are written, so the text is recorded before it is resolved.
     if (ctx.paths.records_spellings) record_spelling(item, item);
-    if (form == FieldType::kPathList) item.text = ctx.paths.resolve(item.text);
+    if (form == FieldType::kPathList) {
+      TRY(item.text, ctx.paths.resolve(item.text, item.mark, ctx.sources));
+    }
   }
   if (ctx.field.name == "dns")
     std::erase_if(node.items, [](const YamlNode& item) { return item.text.empty(); });
@@ -199,8 +204,9 @@ Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx) {
   for (YamlEntry& entry : map.entries) {
     YamlNode& value = entry.value;
     // A value with a tag is `!reset` or `!override`, which the merge has yet to apply.
-    if (value.tag.empty() && ctx.field.type == FieldType::kBuildContexts && !is_remote_context(value.text))
-      value.text = ctx.paths.resolve(value.text);
+    if (value.tag.empty() && ctx.field.type == FieldType::kBuildContexts && !is_remote_context(value.text)) {
+      TRY(value.text, ctx.paths.resolve(value.text, value.mark, ctx.sources));
+    }
     if (!value.is_null() || (!keeps_nulls && value.tag.empty())) value.kind = Kind::kString;
   }
   std::ranges::sort(map.entries, {}, &YamlEntry::key);

@@ -79,10 +79,12 @@ class Normalizer {
     node.erase(key);
   }
 
-  // In a stack, removes the unknown keys of an object with a warning if `docker stack deploy` tolerates them
-  // there.
+  // Removes the unknown keys of an object with a warning if Docker tolerates them there. Compose does not
+  // validate `include`.
   void ignore_unknown_keys(YamlNode& node, const Field& field, const std::string& path) {
-    if (!is_stack() || !field.is_lenient_in_stacks) return;
+    const bool is_lenient =
+        field.short_syntax == ShortSyntax::kInclude || (is_stack() && field.is_lenient_in_stacks);
+    if (!is_lenient) return;
     std::erase_if(node.entries, [&](const YamlEntry& entry) {
       if (entry.key.starts_with("x-") || find_field(field.fields, entry.key)) return false;
       sources_.warn("Ignoring unsupported option " + path + "." + entry.key);
@@ -264,17 +266,20 @@ class Normalizer {
     if (field.short_syntax != ShortSyntax::kVolume) return {};
     if (YamlNode* target = node.find("target"); target && target->text.starts_with('/') && !is_stack())
       target->text = "/" + clean_path(target->text);
-    if (YamlNode* source = node.find("source"); source && node.text_of("type") == "bind")
-      source->text = bind_source(source->text);
+    if (YamlNode* source = node.find("source"); source && node.text_of("type") == "bind") {
+      TRY(source->text, bind_source(*source));
+    }
     return {};
   }
 
   // Resolves the source path of a bind mount. `docker stack deploy` substitutes the home directory without
   // cleaning the path.
-  std::string bind_source(const std::string& path) const {
+  Result<std::string> bind_source(const YamlNode& source) const {
+    const std::string& path = source.text;
     if (path.empty()) return path;
+    TRY(std::string resolved, paths_.resolve(path, source.mark, sources_));
     const bool is_in_home = path.starts_with("~/") && !paths_.skip_path_resolution;
-    return is_stack() && is_in_home ? paths_.home_dir + path.substr(1) : paths_.resolve(path);
+    return is_stack() && is_in_home ? paths_.home_dir + path.substr(1) : resolved;
   }
 
   // Normalizes a map of named objects, such as `services` or `depends_on`, and sorts it by name. If the field
@@ -328,8 +333,9 @@ class Normalizer {
 
 }  // namespace
 
-std::string NormalizeContext::resolve(std::string_view path) const {
-  return skip_path_resolution ? std::string(path) : resolve_path(base_dir, path, home_dir);
+Result<std::string> NormalizeContext::resolve(std::string_view path, const YamlMark& mark,
+                                              const SourceFiles& sources) const {
+  return skip_path_resolution ? std::string(path) : sources.resolve(mark, base_dir, path, home_dir);
 }
 
 Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path,

@@ -25,7 +25,7 @@ struct NormalizeContext {
   bool records_spellings = false;
 
   // Makes a path from the file absolute, unless `skip_path_resolution` is set.
-  std::string resolve(std::string_view path) const;
+  Result<std::string> resolve(std::string_view path, const YamlMark& mark, const SourceFiles& sources) const;
 };
 
 // Normalizes `node` in place. `path` identifies it in error messages, as in "services.web".

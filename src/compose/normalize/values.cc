@@ -133,7 +133,7 @@ Result<> normalize_path(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_string() || (node.text.empty() && !may_be_empty)) return ctx.invalid(node, "must be a path");
   if (node.text.empty() && ctx.field.type == FieldType::kPath) return {};
   if (ctx.field.type == FieldType::kBuildContext && is_remote_context(node.text)) return {};
-  node.text = ctx.paths.resolve(node.text);
+  TRY(node.text, ctx.paths.resolve(node.text, node.mark, ctx.sources));
   return {};
 }
 

@@ -1,5 +1,7 @@
 #include "compose/spec/sources.h"
 
+#include "compose/spec/scalars.h"
+
 namespace panal::compose {
 
 constexpr size_t kMaxExpansionBytes = 160 << 20;  // enough for every TCP and UDP port
@@ -34,6 +36,14 @@ Result<> SourceFiles::charge(const YamlMark& mark, size_t bytes) {
 
 Result<> SourceFiles::charge(const YamlMark& mark, const YamlNode& copy) {
   return charge(mark, memory_size(copy));
+}
+
+Result<std::string> SourceFiles::resolve(const YamlMark& mark, std::string_view base_dir,
+                                         std::string_view path, std::string_view home_dir) const {
+  if (home_dir.empty() && !allows_unknown_home_ && (path == "~" || path.starts_with("~/")))
+    return invalid(mark, "the path " + std::string(path) +
+                             " needs a home directory: set the variable HOME, or write an absolute path");
+  return resolve_path(base_dir, path, home_dir);
 }
 
 }  // namespace panal::compose
