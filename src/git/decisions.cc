@@ -161,6 +161,15 @@ static void settle_attempt(Project& project, const Stacks& stacks, WallTime now)
               deployment->failure.message, now);
 }
 
+// Once the history has expired, the attempt keeps what that has said last.
+static void record_resolution(Attempt& attempt, const StackHistory* history) {
+  if (!history || (history->deployments.empty() && history->revisions.empty())) return;
+  const StackDeployment* failed = history->find_deployment(attempt.deployment);
+  attempt.is_unresolved =
+      failed && !history->has_services() && failed->acknowledgment != Acknowledgment::kDismissed &&
+      (history->revisions.empty() || history->revisions.back().time <= failed->state_changed);
+}
+
 bool settle_projects(ObjectEdit& objects, const Stacks& stacks, const std::set<std::string>& running,
                      WallTime now) {
   bool has_success = false;
@@ -173,8 +182,9 @@ bool settle_projects(ObjectEdit& objects, const Stacks& stacks, const std::set<s
     }
     const StackHistory* owned = find_history(stacks, project.owned_name);
     if (!owned || !owned->has_services()) project.owned_name.clear();
-    // Without the record, the failure of its first deployment would become a problem of its own.
     const StackHistory* history = find_history(stacks, project.name);
+    if (project.has_outcome(GitOutcome::kFailed)) record_resolution(*project.last, history);
+    // Without the record, the failure of its first deployment would become a problem of its own.
     if (project.is_void() && (!history || history->deployments.empty() ||
                               history->deployments.back().result == DeploymentResult::kSucceeded))
       objects.remove(project.id());

@@ -31,6 +31,8 @@ struct Attempt {
   std::string deployment = {};
   bool is_repetition = false;     // A change of the leader has interrupted the one before it.
   std::string first_commit = {};  // Since this one, all attempts have ended with the same message.
+  // It has failed and left the stack empty, and nobody has dismissed that. The stack's history will expire.
+  bool is_unresolved = false;
   WallTime ended = {};
   WallTime revision_time = {};  // of the stack's revision with which it has ended
 };
@@ -88,6 +90,7 @@ void fields(A& a, Attempt& attempt) {
   a.opt("Deployment", attempt.deployment);
   a.opt("Repetition", attempt.is_repetition);
   a.opt("FirstCommit", attempt.first_commit);
+  a.opt("Unresolved", attempt.is_unresolved);
   optional_time_field(a, "Ended", attempt.ended);
   optional_time_field(a, "RevisionTime", attempt.revision_time);
 }

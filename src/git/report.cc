@@ -178,6 +178,15 @@ static Problem* find_deployment_problem(const Project& project, const Stacks& st
   return found == report.problems.end() ? nullptr : &*found;
 }
 
+// Whether the last attempt needs attention, and the stack's history does not report it.
+static bool is_known_only_here(const Project& project, const Stacks& stacks) {
+  if (!project.last) return false;
+  if (project.last->outcome >= GitOutcome::kRefused) return true;
+  const auto history = stacks.find(project.name);
+  return project.last->is_unresolved &&
+         (history == stacks.end() || !history->second.find_deployment(project.last->deployment));
+}
+
 static Problem* check_project(const Project& project, const GitSource& source, const Stacks& stacks,
                               const std::string& target, DoctorReport& report) {
   for (std::vector<Problem>* list : {&report.problems, &report.hints})
@@ -196,7 +205,7 @@ static Problem* check_project(const Project& project, const GitSource& source, c
   if (project.is_paused || source.is_paused) return nullptr;
   if (!project.gone_commit.empty())
     return project.owned_name.empty() ? nullptr : &report.problems.emplace_back(gone_problem(project));
-  if (!project.last || project.last->outcome < GitOutcome::kRefused) return nullptr;
+  if (!is_known_only_here(project, stacks)) return nullptr;
   return &report.problems.emplace_back(undeployed_problem(project, target));
 }
 

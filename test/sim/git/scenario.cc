@@ -42,6 +42,7 @@ class GitScenario {
     world_.pass(kGitSettleTime);
     check_end_state();
     check_quiet();
+    check_expiry();
     for (SimNode& process : processes_) process.kill();
     world_.pass(1min);
     CHECK(std::ranges::all_of(processes_, &SimNode::has_ended));
@@ -253,6 +254,35 @@ class GitScenario {
     if (count_runs() != run_count) world_.report("a project without a change has been run");
     if (git::read_status(leader())->sources.at(0).commit != world_.head().commit)
       world_.report("the polls have ended");
+  }
+
+  // The undo of a first deployment empties the stack, whose history then expires.
+  void check_expiry() {
+    std::map<std::string, bool> needs_problem;
+    for (const std::string& project : projects_) {
+      StackHistory& history = world_.stacks[project];
+      const std::string content = content_of(world_.head().tree, project);
+      if (!content.starts_with(static_cast<char>(FileKind::kFailing)) || paused_.contains(project) ||
+          !world_.facts[project].running.empty())
+        continue;
+      history.specs.clear();
+      history.deployments.back().state_changed = world_.loop.wall_now();
+      needs_problem[project] = random_.chance(0.7);
+      if (!needs_problem[project]) history.deployments.back().acknowledgment = Acknowledgment::kDismissed;
+    }
+    world_.pass(5min);
+    for (const auto& [project, is_needed] : needs_problem) {
+      world_.trace("the history of " + project + " expires");
+      world_.stacks.erase(project);
+    }
+    world_.pass(5min);
+    for (const auto& [project, is_needed] : needs_problem) {
+      const auto is_own = [&project](const Problem& problem) {
+        return problem.object.ends_with("/" + project);
+      };
+      if (std::ranges::any_of(list_problems().problems, is_own) != is_needed)
+        world_.report(project + (is_needed ? " has lost its problem" : " has a problem that was dismissed"));
+    }
   }
 
   World world_;
