@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "client/config.h"
 #include "io/request_head.h"
-#include "sys/http/proxy_settings.h"
+#include "sys/proxy/proxy_settings.h"
 
 namespace panal::client {
 

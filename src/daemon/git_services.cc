@@ -107,7 +107,8 @@ Task<Result<git::CheckoutPtr>> GitServices::fetch(GitFetchRequest request, Cance
       });
   GitFetchResponse response = co_await run_fetch(std::move(request), kGitFetchTimeout, cancel);
   if (!response.error.empty()) co_return fail(Code::kInvalid, response.error);
-  *checkout = {checkout->root, response.commit, response.time, std::move(response.tree)};
+  *checkout = {checkout->root, response.commit, response.time, std::move(response.tree),
+               response.login.known_hosts};
   co_return checkout;
 }
 

@@ -142,18 +142,23 @@ Task<Result<GitFollowResponse>> follow(Host& host, std::string local_node_id, st
   GitFetchRequest fetch{repository_of(source), known.logins[url], /*is_setup=*/true};
   replace_if_given(fetch.login.token, request.token);
   if (request.resets_host_key) fetch.login.known_hosts.clear();
-  const GitFetchResponse head = co_await host.look_up(fetch, cancel);
+  GitFetchResponse head = co_await host.look_up(fetch, cancel);
   GitFollowResponse response{.user = source.options.user, .error = head.error};
-  if (fetch.login.known_hosts.empty()) response.pinned_host_key = trim(head.login.known_hosts);
   // A server that has shown its key has been reached.
   if (!head.error.empty() && head.login.known_hosts.empty()) co_return fail(Code::kInvalid, head.error);
   if (head.error.empty()) {
-    CO_TRY(const CheckoutPtr checkout, co_await host.fetch({fetch.repository, head.login}, cancel));
+    CO_TRY(const CheckoutPtr checkout,
+           co_await host.fetch({fetch.repository, head.login, /*is_setup=*/true}, cancel));
+    replace_if_given(head.login.known_hosts, checkout->known_hosts);
     if (find_project_directories(checkout->tree, source).empty())
       response.error = no_project_error(source).message;
   } else {
     response.public_key = head.login.public_key;
   }
+  // SSH appends each new key.
+  if (const std::string &before = fetch.login.known_hosts, &after = head.login.known_hosts;
+      after.starts_with(before))
+    response.pinned_host_key = trim(after.substr(before.size()));
 
   CO_TRYV(co_await host.edit([&](ObjectEdit& objects) -> Result<> {
     TRY(GitSettings settings, objects.get<GitSettings>());

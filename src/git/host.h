@@ -15,6 +15,7 @@ struct Checkout {
   std::string root, commit;
   int64_t time = 0;
   GitTree tree;
+  std::string known_hosts = {};  // set by a setup: the login's, and those of the submodules
 };
 using CheckoutPtr = std::shared_ptr<const Checkout>;
 

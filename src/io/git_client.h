@@ -15,7 +15,7 @@ struct GitCheckoutOptions {
   bool keep_git_dir = false, submodules = true;
   std::string authorization;  // The optional Authorization header for `url`.
   std::string ssh_agent;      // The optional socket of an SSH agent.
-  std::string private_dir;    // A tmpfs directory for credentials; required with either of the above.
+  std::string private_dir;    // A tmpfs directory for host keys; required with `ssh_agent`.
 };
 
 class GitClient {

@@ -8,7 +8,7 @@
 #include "image/registry_endpoints.h"
 #include "image/registry_responses.h"
 #include "image/url.h"
-#include "sys/http/proxy_settings.h"
+#include "sys/proxy/proxy_settings.h"
 
 using namespace panal;
 

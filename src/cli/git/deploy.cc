@@ -167,8 +167,8 @@ Result<int> follow_source(cli::Session& session, GitFollowRequest request,
     request.options.registry_auth = dump(client::load_all_credentials(session.config));
 
   TRY(const GitFollowResponse response, api.follow(request));
-  if (!response.pinned_host_key.empty())
-    cli::print_escaped_line("Pinned the host key: " + response.pinned_host_key);
+  for (const std::string& key : split(response.pinned_host_key, '\n'))
+    if (!key.empty()) cli::print_escaped_line("Pinned the host key: " + key);
   if (response.id.empty()) {
     const std::string_view host_advice =
         response.pinned_host_key.empty() ? "If the server has a new host key, add --reset-host-key. " : "";

@@ -10,6 +10,7 @@
 #include "cli/home/disk_files.h"
 #include "cli/home/messages.h"
 #include "client/process.h"
+#include "sys/process/git_commands.h"
 
 namespace panal::git {
 
@@ -56,13 +57,22 @@ Result<std::string> run_tool(std::vector<std::string> argv, std::vector<std::str
               message.empty() ? fmt::format("{} has exited with code {}", program, run->exit.code) : message);
 }
 
+Task<Result<std::string>> run_git_now(std::string /*command*/, std::vector<std::string> arguments,
+                                      std::vector<std::string> environment) {
+  arguments.insert(arguments.begin(), "git");
+  co_return run_tool(std::move(arguments), std::move(environment));
+}
+
+Task<Result<>> remove_tree_now(std::string path) { co_return remove_tree(path); }
+
 class RepositoryFetcher {
  public:
   explicit RepositoryFetcher(const GitFetchRequest& request)
       : request_(request), repository_(request.repository), out_{.login = request.login} {}
 
   GitFetchResponse run() && {
-    if (const Result<> fetched = fetch(); !fetched) out_.error = fetched.error().message;
+    Scope scope;
+    scope.spawn(record_fetch());  // Its commands block, so it has ended when this returns.
     if (request_.is_setup && repository_.uses_ssh())
       out_.login.known_hosts = read_file(request_.private_dir + "/known_hosts").value_or("");
     if (!request_.is_setup) out_.login = {};
@@ -70,13 +80,18 @@ class RepositoryFetcher {
   }
 
  private:
-  Result<> fetch() {
+  Task<void> record_fetch() {
+    if (const Result<> fetched = co_await fetch(); !fetched) out_.error = fetched.error().message;
+  }
+
+  Task<Result<>> fetch() {
     add_token();
-    if (!request_.private_dir.empty()) TRYV(isolate());
-    TRY(const std::string ref, look_up());
-    if (request_.directory.empty()) return {};
-    TRYV(check_out(ref));
-    return read_tree();
+    if (!request_.private_dir.empty()) CO_TRYV(isolate());
+    GitCommands git(options_);
+    CO_TRY(const std::string ref, co_await look_up(git));
+    if (request_.directory.empty()) co_return Result<>{};
+    CO_TRYV(co_await check_out(git, ref));
+    co_return read_tree();
   }
 
   // Only the repository's own server gets the token, and no argument has it.
@@ -84,24 +99,34 @@ class RepositoryFetcher {
     const std::string &token = request_.login.token, &url = repository_.url;
     if (token.empty()) return;
     const size_t colon = token.find(':');
-    environment_.push_back("PANAL_GIT_USER=" +
-                           (colon == token.npos ? "x-access-token" : token.substr(0, colon)));
-    environment_.push_back("PANAL_GIT_TOKEN=" + token.substr(colon + 1));
-    settings_.emplace_back("credential.helper=");
-    settings_.push_back("credential." + url.substr(0, url.find('/', url.find("://") + 3)) +
-                        R"(.helper=!f() { printf 'username=%s\npassword=%s\n' "$PANAL_GIT_USER" )"
-                        R"("$PANAL_GIT_TOKEN"; }; f)");
+    const std::string user = colon == token.npos ? "x-access-token" : token.substr(0, colon);
+    const std::string password = token.substr(colon + 1);
+    const std::string server = url.substr(0, url.find('/', url.find("://") + 3));
+    // git asks a helper only after status 401, without which GitHub limits anonymous requests. But git would
+    // send a header to any server that it is redirected to, so only the helper serves a repository that has
+    // moved.
+    options_.preferred_config = {
+        git_authorization_header(server, "Basic " + base64_encode(user + ":" + password)),
+        {"http." + server + ".followRedirects", "false"}};
+    options_.environment.insert(options_.environment.end(),
+                                {"PANAL_GIT_USER=" + user, "PANAL_GIT_TOKEN=" + password});
+    options_.config = {
+        {"credential.helper", ""},
+        {"credential." + server + ".helper",
+         R"(!f() { printf 'username=%s\npassword=%s\n' "$PANAL_GIT_USER" "$PANAL_GIT_TOKEN"; }; f)"}};
   }
 
   // Any manager may become the leader, so the settings and keys of this machine's users must not matter.
   Result<> isolate() {
     const std::string& directory = request_.private_dir;
-    environment_.insert(
-        environment_.end(),
-        {"HOME=" + directory, "GIT_CONFIG_GLOBAL=/dev/null", "GIT_TERMINAL_PROMPT=0", "LC_ALL=C",
+    options_.is_unattended = true;
+    options_.replaces_ssh_urls = repository_.url.starts_with("https://");
+    options_.environment.insert(
+        options_.environment.end(),
+        {"PANAL_GIT_DIR=" + directory, "LC_ALL=C",
          "GIT_SSH_COMMAND=ssh -F /dev/null -oBatchMode=yes -oIdentitiesOnly=yes -oIdentityAgent=none "
-         R"(-i "$HOME/key" "-oUserKnownHostsFile='$HOME/known_hosts'" -oGlobalKnownHostsFile=/dev/null )"
-         "-oUpdateHostKeys=no -oCheckHostIP=no -oStrictHostKeyChecking=" +
+         R"(-i "$PANAL_GIT_DIR/key" "-oUserKnownHostsFile='$PANAL_GIT_DIR/known_hosts'" )"
+         "-oGlobalKnownHostsFile=/dev/null -oUpdateHostKeys=no -oCheckHostIP=no -oStrictHostKeyChecking=" +
              std::string(request_.is_setup ? "accept-new" : "yes")});
     if (!repository_.uses_ssh()) return {};
 
@@ -115,29 +140,17 @@ class RepositoryFetcher {
     return {};
   }
 
-  Result<std::string> git(std::vector<std::string> arguments) const {
-    std::vector<std::string> argv = {"git"};
-    for (const std::string& setting : settings_) argv.insert(argv.end(), {"-c", setting});
-    std::ranges::move(arguments, std::back_inserter(argv));
-    return run_tool(std::move(argv), environment_);
-  }
-  Result<std::string> git_in_checkout(std::vector<std::string> arguments) const {
-    arguments.insert(arguments.begin(), {"-C", request_.directory});
-    return git(std::move(arguments));
-  }
-
   // Returns the full name of the ref. As in `git clone --branch`, a branch wins over a tag.
-  Result<std::string> look_up() {
+  Task<Result<std::string>> look_up(GitCommands& git) {
     const std::string& ref = repository_.ref;
-    if (is_commit_id(ref)) return out_.commit = ref;
+    if (is_commit_id(ref)) co_return out_.commit = ref;
     std::vector<std::string> names = {ref.empty() ? "HEAD" : ref};
     if (names[0] != "HEAD" && !ref.starts_with("refs/")) names = {"refs/heads/" + ref, "refs/tags/" + ref};
-    Result<std::string> listed =
-        git({"ls-remote", "--", repository_.url, names.front(), names.back() + "^{}", names.back()});
+    Result<std::string> listed = co_await git.list_refs(names);
     if (!listed && listed.error().code == Code::kInvalid && repository_.url.starts_with("http") &&
         request_.is_setup && request_.login.token.empty())
       listed.error().message += "; a private repository needs --token-file";
-    TRYV(listed);
+    CO_TRYV(listed);
 
     std::map<std::string, std::string> commits;
     for (const std::string& line : split(*listed, '\n'))
@@ -146,18 +159,20 @@ class RepositoryFetcher {
     for (const std::string& name : names) {
       if (!commits.contains(name)) continue;
       out_.commit = commits.contains(name + "^{}") ? commits[name + "^{}"] : commits[name];
-      return name;
+      co_return name;
     }
-    return fail(Code::kNotFound, ref.empty() ? "the repository is empty, or has no default branch"
-                                             : "the repository has no branch or tag " + ref +
-                                                   ", and a commit needs its full ID");
+    co_return fail(Code::kNotFound, ref.empty() ? "the repository is empty, or has no default branch"
+                                                : "the repository has no branch or tag " + ref +
+                                                      ", and a commit needs its full ID");
   }
 
-  // A small pack can expand to any size.
-  Result<> check_size() const {
-    TRY(const std::string listed, git_in_checkout({"ls-tree", "-r", "--format=%(objectsize)", "FETCH_HEAD"}));
+  // Each line of `git ls-tree -l` is "MODE TYPE ID SIZE\tPATH", with spaces before the size.
+  static Result<> check_size(const std::string& listed) {
     uint64_t total_bytes = 0;
-    for (const std::string& size : split(listed, '\n')) total_bytes += parse_int(size).value_or(0);
+    for (const std::string& line : split(listed, '\n')) {
+      const std::string head = line.substr(0, line.find('\t'));
+      total_bytes += parse_int(head.substr(head.rfind(' ') + 1)).value_or(0);
+    }
     return check_limits(std::ranges::count(listed, '\n'), total_bytes);
   }
 
@@ -167,25 +182,20 @@ class RepositoryFetcher {
                                              home::kMaxSentFiles, kMaxCheckoutBytes >> 30));
   }
 
-  Result<> check_out(const std::string& ref) {
-    TRYV(git({"init", "-q", "--template=", out_.commit.size() == 64 ? "--object-format=sha256" : "-q", "--",
-              request_.directory}));
-    TRYV(git_in_checkout({"remote", "add", "--", "origin", repository_.url}));
-    // The dumb HTTP protocol has no shallow clones.
-    if (const auto shallow = git_in_checkout({"fetch", "-q", "--no-tags", "--depth=1", "origin", ref});
-        !shallow && !git_in_checkout({"fetch", "-q", "--no-tags", "origin", ref}))
-      return fail(shallow.error());
-    TRYV(check_size());
-    TRYV(git_in_checkout({"checkout", "-q", "--detach", "FETCH_HEAD"}));
-    TRY(const std::string head, git_in_checkout({"log", "-1", "--no-show-signature", "--format=%H %ct"}));
-    out_.commit = head.substr(0, head.find(' '));
-    out_.time = parse_int(trim(head.substr(out_.commit.size()))).value_or(0);
-    if (!repository_.has_submodules || !exists(request_.directory + "/.gitmodules")) return {};
-    const auto updated = git_in_checkout({"submodule", "update", "-q", "--init", "--recursive", "--depth=1"});
-    if (updated) return {};
-    return fail(Code::kInvalid,
-                "cannot fetch the submodules, which ?submodules=false after the URL leaves out: " +
-                    updated.error().message);
+  Task<Result<>> check_out(GitCommands& git, std::string ref) {
+    CO_TRY(out_.commit, co_await git.fetch(std::move(ref), out_.commit));
+    // A small pack can expand to any size.
+    CO_TRY(const std::string files, co_await git.run({"ls-tree", "-r", "-l", out_.commit}));
+    CO_TRYV(check_size(files));
+    CO_TRYV(co_await git.run({"checkout", "-q", "--force", out_.commit}));
+    CO_TRY(const std::string time, co_await git.run({"log", "-1", "--no-show-signature", "--format=%ct"}));
+    out_.time = parse_int(trim(time)).value_or(0);
+    if (!repository_.has_submodules) co_return Result<>{};
+    const auto updated = co_await git.update_submodules();
+    if (updated) co_return Result<>{};
+    co_return fail(Code::kInvalid,
+                   "cannot fetch the submodules, which ?submodules=false after the URL leaves out: " +
+                       updated.error().message);
   }
 
   Result<> read_tree() {
@@ -213,10 +223,11 @@ class RepositoryFetcher {
 
   const GitFetchRequest& request_;
   const GitRepository& repository_;
-  // A repository and its submodules must not read this machine's files or run commands.
-  std::vector<std::string> environment_ = {"GIT_ALLOW_PROTOCOL=https:http:ssh:git"};
-  std::vector<std::string> settings_ = {"core.hooksPath=/dev/null", "core.autocrlf=false", "gc.auto=0",
-                                        "maintenance.auto=false"};
+  GitCommands::Options options_{.url = repository_.url,
+                                .directory = request_.directory,
+                                .environment = {"GIT_TEMPLATE_DIR="},
+                                .run = run_git_now,
+                                .remove_tree = remove_tree_now};
   GitFetchResponse out_;
 };
 

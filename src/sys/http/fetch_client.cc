@@ -6,9 +6,9 @@
 #include "base/json.h"
 #include "image/fetch_job.h"
 #include "image/url.h"
-#include "sys/http/proxy_settings.h"
 #include "sys/loop/async_fd.h"
 #include "sys/process/unpack_process.h"
+#include "sys/proxy/proxy_settings.h"
 
 namespace panal {
 
@@ -23,34 +23,10 @@ static Code code_of(const std::string& kind) {
   return kind == "large" ? Code::kTooLarge : Code::kInternal;
 }
 
-// The daemon copies its `proxies` setting to its environment at startup.
-static ProxySettings daemon_proxy_settings() {
-  const auto variable = [](const std::string& name) {
-    const char* value = std::getenv(name.c_str());
-    return std::string(value ? value : "");
-  };
-  ProxySettings settings = proxy_settings(variable);
-  // Go ignores ALL_PROXY, but earlier releases of Panal honored it.
-  const std::string fallback = variable("ALL_PROXY").empty() ? variable("all_proxy") : variable("ALL_PROXY");
-  if (settings.http_proxy.empty()) settings.http_proxy = fallback;
-  if (settings.https_proxy.empty()) settings.https_proxy = fallback;
-  return settings;
-}
-
-// Returns an empty string for a direct connection.
-static Result<std::string> proxy_url_for(const std::string& url) {
-  const auto target = endpoint_of(url);
-  if (!target) return fail(Code::kInvalid, "invalid URL " + redacted_url(url) + ": check its host and port");
-  const TargetScheme scheme = url.starts_with("https:") ? TargetScheme::kHttps : TargetScheme::kHttp;
-  TRY(auto proxy, select_proxy(daemon_proxy_settings(), scheme, *target));
-  if (!proxy) return "";
-  if (proxy->scheme == "socks5") proxy->scheme = "socks5h";  // as in Go, the proxy resolves the name
-  return proxy->url();
-}
-
 Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
   if (request.cancel && request.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
-  CO_TRY(std::string proxy, request.skip_proxy ? Result<std::string>() : proxy_url_for(request.url));
+  CO_TRY(std::string proxy,
+         request.skip_proxy ? Result<std::string>() : proxy_url_for(daemon_proxy_settings(), request.url));
   const std::string sandbox = sandboxes_dir_ + "/" + hex(entropy_.bytes(8));
   CO_TRYV(make_dirs(sandbox, 0700));
   FetchJob job{.method = request.method,

@@ -141,12 +141,14 @@ static Task<void> write_input(AsioLoop& loop, Fd fd, std::string data) {
 }
 
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input,
-                                        Duration timeout, std::string net_namespace) {
+                                        Duration timeout, std::string net_namespace,
+                                        std::vector<std::string> env) {
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
   SpawnOptions options;
   options.argv = std::move(argv);
+  options.env = std::move(env);
   options.net_namespace = std::move(net_namespace);
   options.new_process_group = true;
   const std::string name = options.argv[0];

@@ -39,6 +39,7 @@ struct ProgramOutput {
 // discarded. After the program has exited, the call waits without a timeout for any children that hold its
 // pipes open.
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input = {},
-                                        Duration timeout = 60s, std::string net_namespace = {});
+                                        Duration timeout = 60s, std::string net_namespace = {},
+                                        std::vector<std::string> env = {});
 
 }  // namespace panal

@@ -62,14 +62,22 @@ class _Backend(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         owner.request_count += 1
         owner.responds.wait(lab.LONGEST_WAIT * lab.SLOW)
-        if not base64.b64decode(self.headers.get("Authorization", "")[len("Basic "):]).decode().endswith(":" + owner.token):
-            self.wfile.write(b'HTTP/1.0 401 Unauthorized\r\nWWW-Authenticate: Basic realm="git"\r\nContent-Length: 0\r\n\r\n')
+        authorization = self.headers.get("Authorization", "")
+        owner.authorizations.add(authorization)
+        for old, new in owner.redirects.items():
+            if self.path.startswith(old):
+                self.wfile.write(f"HTTP/1.0 301 Moved\r\nLocation: {new}{self.path.removeprefix(old)}\r\nContent-Length: 0\r\n\r\n".encode())
+                return
+        has_token = base64.b64decode(authorization[len("Basic "):]).decode().endswith(":" + owner.token)
+        if (code := 200 if has_token else 401 if authorization else owner.anonymous_status) != 200:
+            self.wfile.write(b'HTTP/1.0 %d Refused\r\nWWW-Authenticate: Basic realm="git"\r\nContent-Length: 0\r\n\r\n' % code)
             return
         path, _, query = self.path.partition("?")
         variables = {"GIT_PROJECT_ROOT": owner.root, "GIT_HTTP_EXPORT_ALL": "1", "PATH_INFO": path, "QUERY_STRING": query, "REQUEST_METHOD": self.command,
                      "CONTENT_TYPE": self.headers.get("Content-Type", ""), "HTTP_CONTENT_ENCODING": self.headers.get("Content-Encoding", ""),
                      "GIT_PROTOCOL": self.headers.get("Git-Protocol", ""), "PATH": os.environ["PATH"]}
         headers, _, content = subprocess.run(["git", "http-backend"], input=body, env=variables, capture_output=True).stdout.partition(b"\r\n\r\n")
+        owner.largest_response_bytes = max(owner.largest_response_bytes, len(content))
         status = next((line[len("Status: "):] for line in headers.split(b"\r\n") if line.startswith(b"Status: ")), b"200 OK")
         self.wfile.write(b"HTTP/1.0 %s\r\n%s\r\nContent-Length: %d\r\n\r\n%s" % (status, headers, len(content), content))
 
@@ -82,17 +90,23 @@ class _Backend(http.server.BaseHTTPRequestHandler):
 class HttpsServer(contextlib.ExitStack):
     """`git http-backend` behind TLS and a token. It hangs while `responds` is cleared."""
 
-    def __init__(self, switch: lab.Host, address: str, root: str) -> None:
+    def __init__(self, switch: lab.Host, address: str, root: str, beside: "HttpsServer | None" = None) -> None:
+        """A server `beside` another has the next port, and the same certificate."""
         super().__init__()
-        self.root, self.url, self.token, self.request_count = root, f"https://{address}:{HTTPS_PORT}", TOKEN, 0
+        port = HTTPS_PORT + 1 if beside else HTTPS_PORT
+        self.root, self.url, self.token, self.request_count = root, f"https://{address}:{port}", TOKEN, 0
+        self.anonymous_status, self.largest_response_bytes = 401, 0
+        self.redirects: dict[str, str] = {}  # from a repository's path to a URL
+        self.authorizations: set[str] = set()
         self.responds = threading.Event()
         self.responds.set()
-        self.ca, key, certificate = registry.certificate(switch.scratch, address)
+        self.tls_files: tuple[str, str, str] = beside.tls_files if beside else registry.certificate(switch.scratch, address)
+        self.ca, key, certificate = self.tls_files
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(certificate, key)
-        server: Any = http.server.ThreadingHTTPServer((address, HTTPS_PORT), _Backend, bind_and_activate=False)
+        server: Any = http.server.ThreadingHTTPServer((address, port), _Backend, bind_and_activate=False)
         server.socket.close()
-        server.socket = tls.wrap_socket(listen(switch, address, HTTPS_PORT), server_side=True, do_handshake_on_connect=False)
+        server.socket = tls.wrap_socket(listen(switch, address, port), server_side=True, do_handshake_on_connect=False)
         server.owner, server.handle_error = self, lambda *_: None
         for action in (server.server_close, server.shutdown, self.responds.set):
             self.callback(action)
@@ -104,7 +118,8 @@ class HttpsServer(contextlib.ExitStack):
 
 
 class SshServer:
-    def __init__(self, switch: lab.Host, address: str) -> None:
+    def __init__(self, switch: lab.Host, address: str, ports: tuple[int, ...] = (22,)) -> None:
+        self.ports = ports
         self.switch, self.address, self.directory = switch, address, os.path.realpath(switch.scratch)
         self.authorized_keys = self.directory + "/authorized_keys"
         self.start("host-key")
@@ -112,7 +127,8 @@ class SshServer:
     def start(self, host_key: str) -> None:
         key = f"{self.directory}/{host_key}"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
-        settings = (f"ListenAddress={self.address}:22", f"HostKey={key}", f"AuthorizedKeysFile={self.authorized_keys}", "StrictModes=no", "UsePAM=no",
+        settings = (*(f"ListenAddress={self.address}:{port}" for port in self.ports),
+                    f"HostKey={key}", f"AuthorizedKeysFile={self.authorized_keys}", "StrictModes=no", "UsePAM=no",
                     f"PidFile={self.directory}/sshd.pid", "PasswordAuthentication=no", "KexAlgorithms=curve25519-sha256")
         self.switch.run_in("mkdir", "-p", "/run/sshd").check()
         self.switch.run_in(shutil.which("sshd") or "/usr/sbin/sshd", "-f", "/dev/null", *("-o" + setting for setting in settings)).check()

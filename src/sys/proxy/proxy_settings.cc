@@ -1,11 +1,13 @@
-#include "sys/http/proxy_settings.h"
+#include "sys/proxy/proxy_settings.h"
 
 #include <arpa/inet.h>
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 
 #include "base/text.h"
+#include "image/url.h"
 
 namespace panal {
 namespace {
@@ -140,6 +142,29 @@ Result<std::optional<ForwardProxy>> select_proxy(const ProxySettings& settings, 
   auto proxy = parse_proxy(value);
   if (!proxy) return fail(wrap(https ? "HTTPS_PROXY" : "HTTP_PROXY", proxy.error()));
   return std::move(*proxy);
+}
+
+ProxySettings daemon_proxy_settings() {
+  const auto variable = [](const std::string& name) {
+    const char* value = std::getenv(name.c_str());
+    return std::string(value ? value : "");
+  };
+  ProxySettings settings = proxy_settings(variable);
+  // Go ignores ALL_PROXY, but earlier releases of Panal honored it.
+  const std::string fallback = variable("ALL_PROXY").empty() ? variable("all_proxy") : variable("ALL_PROXY");
+  if (settings.http_proxy.empty()) settings.http_proxy = fallback;
+  if (settings.https_proxy.empty()) settings.https_proxy = fallback;
+  return settings;
+}
+
+Result<std::string> proxy_url_for(const ProxySettings& settings, const std::string& url) {
+  const auto target = endpoint_of(url);
+  if (!target) return fail(Code::kInvalid, "invalid URL " + redacted_url(url) + ": check its host and port");
+  const TargetScheme scheme = url.starts_with("https:") ? TargetScheme::kHttps : TargetScheme::kHttp;
+  TRY(auto proxy, select_proxy(settings, scheme, *target));
+  if (!proxy) return "";
+  if (proxy->scheme == "socks5") proxy->scheme = "socks5h";  // as in Go, the proxy resolves the name
+  return proxy->url();
 }
 
 }  // namespace panal

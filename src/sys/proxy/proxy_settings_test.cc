@@ -1,4 +1,4 @@
-#include "sys/http/proxy_settings.h"
+#include "sys/proxy/proxy_settings.h"
 
 #include <doctest/doctest.h>
 

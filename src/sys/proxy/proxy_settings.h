@@ -44,4 +44,10 @@ enum class TargetScheme { kHttp, kHttps };
 Result<std::optional<ForwardProxy>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
                                                  const HostPort& target);
 
+// Reads the environment of the daemon or of its child. The daemon copies its `proxies` setting there at
+// startup.
+ProxySettings daemon_proxy_settings();
+// Returns the proxy's URL for libcurl, or an empty string for a direct connection.
+Result<std::string> proxy_url_for(const ProxySettings& settings, const std::string& url);
+
 }  // namespace panal
