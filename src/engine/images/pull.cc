@@ -10,6 +10,7 @@
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/pull_attestations.h"
 #include "engine/images/registry/request.h"
+#include "engine/images/resolve_deadline.h"
 #include "image/config.h"
 #include "image/reference.h"
 #include "image/url.h"
@@ -32,7 +33,8 @@ struct ImagePuller::Job {
   Event changed;
   Result<> result;
   std::string id;
-  bool newer = true;  // false if the reference already named this image
+  bool newer = true;                         // false if the reference already named this image
+  const RegistrySession* session = nullptr;  // of the endpoint that is being tried
 
   bool is_active() const { return result && !cancel->is_cancelled(); }
   // Records the first error and stops the other layers.
@@ -361,8 +363,12 @@ static ProgressLine pull_summary(bool newer, const std::string& name) {
 // Pulls one tag or digest. The caller reports the summary.
 Task<Result<>> ImagePuller::run(Job& job) {
   log::debug("pulling an image", {{"image", job.ref.familiar()}, {"platform", job.options.platform.text()}});
-  std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
-    return fetch(session, job);
+  std::function<Task<Result<>>(RegistrySession&)> work = [this,
+                                                          &job](RegistrySession& session) -> Task<Result<>> {
+    job.session = &session;
+    Result<> fetched = co_await fetch(session, job);
+    job.session = nullptr;
+    co_return fetched;
   };
   CO_TRYV(
       co_await client_.try_endpoints(job.ref, /*push=*/false, job.options.auth, job.options.cancel, work));
@@ -401,33 +407,24 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
   co_return Result<>{};
 }
 
-// Pulls without progress. If the tag exists locally, the registry gets only a few seconds to resolve it,
-// because an unreachable registry would delay the task until the connection times out. The download itself
-// has no such limit.
+// Pulls without progress. If the tag exists locally, resolving it has a deadline, but the download has none.
 Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptions options) {
-  static constexpr Duration kManifestTimeout = 5s;
   if (!ref.digest.empty() || !images_.find(ref.familiar()))
     co_return co_await pull(std::move(ref), std::move(options), {});
-  const auto caller_cancel = std::exchange(options.cancel, std::make_shared<CancelToken>()),
-             pull_cancel = options.cancel;
-  caller_cancel->on_cancel(pull_cancel.get(), [pull_cancel] { pull_cancel->cancel(); });
-  bool timed_out = false, responded = false;
-  const TimerId timer = loop_.call_after(kManifestTimeout, [&timed_out, pull_cancel] {
-    timed_out = true;
-    pull_cancel->cancel();
-  });
-  // kPullStarted is reported once the manifest is resolved, so it stops the timer.
-  const ProgressCallback on_progress = [&](const ProgressLine& line) {
-    if (timed_out || responded || line.kind != ProgressLine::Kind::kPullStarted) return;
-    responded = true;
-    loop_.cancel(timer);
+  Job job{.ref = std::move(ref), .options = std::move(options)};
+  ResolveDeadline deadline(loop_, job.options.cancel,
+                           [&job] { return job.session && job.session->responded; });
+  job.options.cancel = deadline.token();
+  // kPullStarted is reported once the manifest is resolved.
+  job.report = [&deadline](const ProgressLine& line) {
+    if (line.kind == ProgressLine::Kind::kPullStarted) deadline.stop();
   };
-  auto id = co_await pull(ref, std::move(options), on_progress);
-  if (!timed_out && !responded) loop_.cancel(timer);
-  caller_cancel->remove_callback(pull_cancel.get());
-  if (timed_out)
-    co_return fail(Code::kTimeout, "registry " + ref.domain + " did not respond within 5 seconds");
-  co_return id;
+  const Result<> pulled = co_await run(job);
+  if (const auto limit = deadline.exceeded_limit())
+    co_return fail(Code::kTimeout, "registry " + job.ref.domain + " did not respond within " +
+                                       std::to_string(limit->count()) + " seconds");
+  CO_TRYV(pulled);
+  co_return job.id;
 }
 
 Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std::string auth,
