@@ -35,9 +35,13 @@ static DriverOptions without_ignored(DriverOptions options, const Parser& parse)
 }
 
 DriverOptions effective_network_options(const std::string& driver, DriverOptions options) {
+  const bool is_built_in = driver == "bridge" || driver == "overlay" || uses_parent_interface(driver);
+  if (!is_built_in) return options;
+  // Docker reads these only from an endpoint, so no working file relies on them here.
+  std::erase_if(options,
+                [](const auto& option) { return option.first.starts_with("com.docker.network.endpoint."); });
   if (driver == "bridge") return without_ignored(std::move(options), parse_bridge_options);
   if (driver == "overlay") return without_ignored(std::move(options), parse_overlay_options);
-  if (!uses_parent_interface(driver)) return options;
   return without_ignored(std::move(options),
                          [&driver](const DriverOptions& one) { return parse_parent_options(driver, one); });
 }

@@ -1,6 +1,7 @@
 // Decides which driver options have no effect. Docker ignores every option that a driver does not know, so
 // working files contain misspelled ones and those of other drivers. Panal ignores such an option only if it
-// restricts no traffic. The parsers reject the others. This code does no I/O.
+// restricts no traffic, or if it is an endpoint's option on a network. The parsers reject the others. This
+// code does no I/O.
 #pragma once
 #include <map>
 #include <string>

@@ -18,6 +18,14 @@ TEST_CASE("a harmless network option is ignored where the driver lacks it") {
   CHECK(effective_endpoint_options({{kPrefix + "driver.mtu", "1400"}}).empty());
 }
 
+TEST_CASE("a network ignores the options of an endpoint") {
+  for (const char* driver : {"bridge", "overlay", "macvlan", "ipvlan"}) {
+    CHECK(is_ignored(driver, kPrefix + "endpoint.ifname", "eth1"));
+    CHECK(is_ignored(driver, kPrefix + "endpoint.sysctls", "net.ipv4.conf.IFNAME.forwarding=1"));
+  }
+  CHECK(effective_endpoint_options({{kPrefix + "endpoint.ifname", "eth1"}}).size() == 1);
+}
+
 TEST_CASE("a network option that the driver has is never ignored, even with an invalid value") {
   CHECK_FALSE(is_ignored("bridge", kPrefix + "bridge.name", "br-mail"));
   CHECK_FALSE(is_ignored("overlay", kPrefix + "driver.mtu", "many"));
