@@ -1,6 +1,6 @@
 #include "access/route_claims.h"
 
-#include <regex.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 
@@ -36,45 +36,15 @@ std::vector<RouteClaim> imported_claims(const IngressSettings& settings) {
   return parse_claims({}, settings, kTraefikSource);
 }
 
-// Converts a host pattern from Go's syntax, as far as check_host_regex() accepts it.
-static std::string to_posix_regex(std::string_view pattern) {
-  std::string out;
-  bool is_in_class = false;
-  while (!pattern.empty()) {
-    size_t length = 1;
-    if (pattern.starts_with("(?i)")) {
-      length = 4;
-    } else if (pattern.starts_with("(?:")) {
-      out += '(';
-      length = 3;
-    } else if (pattern.starts_with("\\d") || pattern.starts_with("\\w")) {
-      const std::string members = pattern[1] == 'd' ? "0-9" : "_0-9a-z";
-      out += is_in_class ? members : "[" + members + "]";
-      length = 2;
-    } else if (pattern.starts_with('\\') && pattern.size() > 1) {
-      out += is_in_class ? std::string("[.") + pattern[1] + ".]" : std::string(pattern.substr(0, 2));
-      length = 2;
-    } else {
-      is_in_class = pattern[0] == '[' || (is_in_class && pattern[0] != ']');
-      out += pattern[0];
-    }
-    pattern.remove_prefix(length);
-  }
-  return out;
-}
-
 // A pattern that does not compile names every host.
 static bool pattern_names_host(const std::string& pattern, const std::string& host) {
-  regex_t regex;
-  if (::regcomp(&regex, to_posix_regex(pattern).c_str(), REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
-    return true;
-  const auto matches = [&regex](const std::string& name) {
-    return ::regexec(&regex, name.c_str(), 0, nullptr, 0) == 0;
-  };
+  RE2::Options options(RE2::Quiet);
+  options.set_case_sensitive(false);
+  const RE2 regex(pattern, options);
+  if (!regex.ok()) return true;
   const bool is_wildcard = host.starts_with('*');
-  const bool is_fallback = matches("any.invalid");
-  const bool is_match = matches(is_wildcard ? "www" + host.substr(1) : host);
-  ::regfree(&regex);
+  const bool is_fallback = RE2::PartialMatch("any.invalid", regex);
+  const bool is_match = RE2::PartialMatch(is_wildcard ? "www" + host.substr(1) : host, regex);
   std::string literal = pattern;
   std::erase(literal, '\\');
   return !is_fallback && (is_match || (is_wildcard && literal.contains(host.substr(2))));

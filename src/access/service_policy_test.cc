@@ -134,6 +134,7 @@ TEST_CASE("access: no request moves from another owner to the user") {
       {router_labels("a", "Host(`www.corp.test`) && PathPrefix(`/api`)"),
        ingress_label("www.corp.test/apis")},
       {pattern, ingress_label("my-app1.example.test")},
+      {router_labels("a", R"(HostRegexp(`^s\D+\.Example\.test$`))"), ingress_label("shop.example.test")},
       {pattern, ingress_label("*.example.test")}};
   for (const auto& [theirs, mine] : takeovers) {
     ShopSwarm swarm;
