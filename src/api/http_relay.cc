@@ -27,7 +27,7 @@ namespace {
 // ended.
 class ProxyPipe {
  public:
-  ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
+  ProxyPipe(Loop& loop, Stream& client, RpcStream& call) : client_(client), call_(call), node_(loop, call) {}
 
   int status() const { return status_; }
   // Sends `head`, the request line and headers, and then copies both directions. Calls `on_failure` if the
@@ -88,9 +88,9 @@ class ProxyPipe {
 
 }  // namespace
 
-Task<void> relay_request(Call& call, RpcStream& stream, std::string head,
+Task<void> relay_request(Loop& loop, Call& call, RpcStream& stream, std::string head,
                          std::function<Error(const Error&)> explain) {
-  ProxyPipe pipe(*call.http.take_connection(), stream);
+  ProxyPipe pipe(loop, *call.http.take_connection(), stream);
   const auto send_failure = [&](Error cause) -> Task<void> {
     const Error error = explain(cause);
     co_await call.http.reply(http_status(error.code), error_json(error.message));
@@ -101,7 +101,7 @@ Task<void> relay_request(Call& call, RpcStream& stream, std::string head,
 
 Task<void> serve_relayed_request(ApiDeps& deps, RpcStream& stream, std::string remote,
                                  std::function<Task<void>(HttpExchange&)> handler) {
-  RpcByteStream bytes(stream);
+  RpcByteStream bytes(deps.loop, stream);
   bool is_first = true;
   const std::function<Task<void>(HttpExchange&)> handle_first = [&](HttpExchange& http) {
     if (std::exchange(is_first, false)) return handler(http);

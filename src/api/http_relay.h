@@ -14,7 +14,7 @@ std::string relayed_request_head(const HttpRequest& request, const std::string& 
                                  const std::string& path, const ApiUser* user);
 // Takes over the client's connection, and copies bytes in both directions until both have ended. If the node
 // sends no response, the client gets the error that `explain` returns.
-Task<void> relay_request(Call& call, RpcStream& stream, std::string head,
+Task<void> relay_request(Loop& loop, Call& call, RpcStream& stream, std::string head,
                          std::function<Error(const Error&)> explain);
 
 // Serves the first request on the stream. The other node has decided only on that one.

@@ -141,7 +141,7 @@ static Task<Result<>> forward_request(ApiDeps& deps, Call& call, TaskLocation lo
   std::string head = relayed_request_head(call.request(), call.request().api_version, path, user);
   auto opened = co_await deps.swarm.transport().open(HostPort{location.address, kPeerPort}.text(), method);
   if (!opened) co_return fail(node_error(location, opened.error()));
-  co_await relay_request(call, **opened, std::move(head), std::bind_front(node_error, location));
+  co_await relay_request(deps.loop, call, **opened, std::move(head), std::bind_front(node_error, location));
   co_return Result<>{};
 }
 
@@ -229,8 +229,8 @@ static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcS
 }
 
 void serve_forwarded_task_requests(Api& api) {
-  for (const ProxyMethod& method : {kTaskProxy, kEngineProxy})
-    api.deps().swarm.transport().serve_stream(method.name, {"manager"}, [&api](Peer peer, RpcStream& call) {
+  for (const char* method : {kTaskProxy, kEngineProxy})
+    api.deps().swarm.transport().serve_stream(method, {"manager"}, [&api](Peer peer, RpcStream& call) {
       return serve_forwarded_request(api, std::move(peer.address), call);
     });
 }

@@ -20,7 +20,7 @@ class Stream {
   virtual ~Stream() = default;
   // Returns the number of bytes read, or 0 at EOF.
   virtual Task<Result<size_t>> read(std::span<char> buffer) = 0;
-  // Writes all of `data`, or fails.
+  // Writes all of `data`, or fails. On a connection, writes that overlap in time are sent whole and in order.
   virtual Task<Result<>> write(std::string_view data) = 0;
   virtual void close_write() = 0;
   // Returns once the peer has closed both directions, or after close(). A half-close only makes read() return

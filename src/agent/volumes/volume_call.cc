@@ -28,7 +28,7 @@ Task<Result<>> drop_half_open_connection(Transport& transport, std::string addre
 }
 
 VolumeCall::VolumeCall(Loop& loop, RpcStream& call, std::shared_ptr<CancelToken> cancel, Duration timeout)
-    : loop_(loop), call_(call), bytes_(call), cancel_(std::move(cancel)) {
+    : loop_(loop), call_(call), bytes_(loop, call), cancel_(std::move(cancel)) {
   set_timeout(timeout);
   cancel_->on_cancel(this, [this] { call_.cancel(); });
 }

@@ -37,7 +37,7 @@ Task<Result<bool>> forward_read_to_manager(ApiDeps& deps, Call& call) {
       continue;
     }
     const std::string head = relayed_request_head(call.request(), call.request().api_version, path, {});
-    co_await relay_request(call, **stream, head, [](const Error& cause) {
+    co_await relay_request(deps.loop, call, **stream, head, [](const Error& cause) {
       return Error{Code::kUnavailable, "the manager did not respond: " + cause.message};
     });
     co_return true;

@@ -26,9 +26,15 @@ Task<Result<size_t>> RpcByteStream::read(std::span<char> buffer) {
 
 Task<Result<>> RpcByteStream::write(std::string_view data) {
   if (sent_eof_) co_return fail(Code::kCancelled, "the stream is already closed");
+  const auto lock = co_await write_mutex_.lock(loop_);
   for (; !data.empty(); data.remove_prefix(std::min(data.size(), kMaxMessageBytes)))
     CO_TRYV(co_await call_.write(std::string(data.substr(0, kMaxMessageBytes))));
   co_return Result<>{};
+}
+
+Task<void> RpcByteStream::send_eof() {
+  const auto lock = co_await write_mutex_.lock(loop_);
+  (void)co_await call_.write("");  // If the write fails, the call has ended anyway.
 }
 
 void RpcByteStream::close_write() {

@@ -1,5 +1,6 @@
 // Presents a streaming RPC between nodes as a byte stream. An empty message means EOF.
 #pragma once
+#include "io/async_mutex.h"
 #include "io/rpc/transport.h"
 #include "io/stream.h"
 
@@ -7,7 +8,7 @@ namespace panal {
 
 class RpcByteStream final : public Stream {
  public:
-  explicit RpcByteStream(RpcStream& call) : call_(call) {}
+  RpcByteStream(Loop& loop, RpcStream& call) : loop_(loop), call_(call) {}
   Task<Result<size_t>> read(std::span<char> buffer) override;
   Task<Result<>> write(std::string_view data) override;
   void close_write() override;
@@ -17,10 +18,11 @@ class RpcByteStream final : public Stream {
   auto join() { return scope_.join(); }
 
  private:
-  // If the write fails, the call has ended anyway.
-  Task<void> send_eof() { (void)co_await call_.write(""); }
+  Task<void> send_eof();
 
+  Loop& loop_;
   RpcStream& call_;
+  AsyncMutex write_mutex_;  // Keeps the messages of one write together.
   std::string message_;
   size_t read_offset_ = 0;  // In message_.
   bool received_eof_ = false, sent_eof_ = false;

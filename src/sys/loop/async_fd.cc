@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "io/async_mutex.h"
 #include "io/dial_error.h"
 #include "sys/loop/loop_context.h"
 #include "sys/loop/socket_address.h"
@@ -34,6 +35,7 @@ struct AsyncFd::State {
   AsioLoop& loop;
   asio::posix::stream_descriptor descriptor;
   bool is_closed = false;
+  AsyncMutex write_mutex;
 };
 
 // One suspended wait. The readiness handler and the timer race, and the first one resumes the coroutine.
@@ -114,6 +116,13 @@ Task<AsyncFd::Ready> AsyncFd::writable(std::optional<Duration> timeout) {
   return wait_ready(state_, POLLOUT, timeout);
 }
 
+Task<Result<>> AsyncFd::run_in_turn(std::shared_ptr<State> state, Task<Result<>> write) {
+  const auto lock = co_await state->write_mutex.lock(state->loop);
+  // The stream that `write` refers to may no longer exist.
+  if (state->is_closed) co_return fail(Code::kCancelled, "write: closed");
+  co_return co_await std::move(write);
+}
+
 Task<void> AsyncFd::wait_for_hangup() {
   for (;;) {
     if (is_closed()) co_return;
@@ -140,7 +149,7 @@ Task<Result<size_t>> FdStream::read(std::span<char> buffer) {
   }
 }
 
-Task<Result<>> FdStream::write(std::string_view data) {
+Task<Result<>> FdStream::write_now(std::string_view data) {
   while (!data.empty()) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     // send() avoids SIGPIPE, but works only on sockets. Pipes and terminals need write().

@@ -24,6 +24,9 @@ class AsyncFd {
   Task<Ready> writable(std::optional<Duration> timeout = std::nullopt);
   // Returns when the peer has closed both directions, the connection has failed, or close() was called.
   Task<void> wait_for_hangup();
+  // Runs `write` after the writes that were queued before it, so that one which waits for room is never
+  // interleaved with another. It fails without running `write` if the descriptor is closed meanwhile.
+  Task<Result<>> queue_write(Task<Result<>> write) { return run_in_turn(state_, std::move(write)); }
   // Closes the descriptor immediately. Pending and later waits return kClosed.
   void close();
   bool is_closed() const;
@@ -33,6 +36,7 @@ class AsyncFd {
   struct Wait;
   // `events` is POLLIN, POLLOUT or POLLPRI. The wait keeps `state` alive if this object is destroyed.
   static Task<Ready> wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout);
+  static Task<Result<>> run_in_turn(std::shared_ptr<State> state, Task<Result<>> write);
 
   std::shared_ptr<State> state_;
 };
@@ -41,13 +45,15 @@ class FdStream final : public Stream {
  public:
   FdStream(AsioLoop& loop, Fd fd) : fd_(loop, std::move(fd)) {}
   Task<Result<size_t>> read(std::span<char> buffer) override;
-  Task<Result<>> write(std::string_view data) override;
+  Task<Result<>> write(std::string_view data) override { return fd_.queue_write(write_now(data)); }
   void close_write() override;
   Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
   AsyncFd& fd() { return fd_; }
 
  private:
+  Task<Result<>> write_now(std::string_view data);
+
   AsyncFd fd_;
 };
 

@@ -401,10 +401,9 @@ class RecordBuffer {
 
 }  // namespace
 
-Task<Result<>> TlsStream::write(std::string_view data) {
+Task<Result<>> TlsStream::write_now(std::string_view data) {
   std::optional<RecordBuffer> buffer;
-  const bool is_buffered = SSL_get_wbio(ssl_) != SSL_get_rbio(ssl_);
-  if (!is_buffered && data.size() > SSL3_RT_MAX_PLAIN_LENGTH) buffer.emplace(ssl_);
+  if (data.size() > SSL3_RT_MAX_PLAIN_LENGTH) buffer.emplace(ssl_);
   while (!data.empty() || BIO_wpending(SSL_get_wbio(ssl_)) > 0) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "write: closed");
     ERR_clear_error();
@@ -419,6 +418,8 @@ Task<Result<>> TlsStream::write(std::string_view data) {
         data.empty() ? BIO_should_retry(output) != 0 : SSL_get_error(ssl_, status) == SSL_ERROR_WANT_WRITE;
     if (!is_socket_full) co_return std::unexpected(tls_error("tls write"));
     const auto ready = co_await fd_.writable(write_timeout_);
+    // No later write could follow the part that has been sent.
+    if (ready == AsyncFd::Ready::kTimeout) fd_.close();
     if (ready != AsyncFd::Ready::kYes) co_return fail(Code::kUnavailable, "write: the peer is not reading");
   }
   co_return Result<>{};

@@ -51,7 +51,7 @@ class TlsStream final : public Stream {
   // `timeout` applies to the whole handshake.
   Task<Result<>> handshake(Duration timeout);
   Task<Result<size_t>> read(std::span<char> buffer) override;
-  Task<Result<>> write(std::string_view data) override;
+  Task<Result<>> write(std::string_view data) override { return fd_.queue_write(write_now(data)); }
   void close_write() override;
   Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
@@ -59,7 +59,8 @@ class TlsStream final : public Stream {
   // Returns whether the peer has closed the connection. It consumes no data. A log sink checks it first,
   // because a write to a closed connection appears to succeed.
   bool has_peer_closed();
-  // Sets how long a write waits for a peer that does not read. nullopt means no limit.
+  // Sets how long a write waits for a peer that does not read, before it closes the stream. nullopt means no
+  // limit.
   void set_write_timeout(std::optional<Duration> timeout) { write_timeout_ = timeout; }
   // Returns the identity in the peer's verified certificate. The fields are empty if it has none.
   Peer peer() const;
@@ -71,6 +72,8 @@ class TlsStream final : public Stream {
   std::string chain_root_fingerprint() const;
 
  private:
+  Task<Result<>> write_now(std::string_view data);
+
   AsioLoop& loop_;
   AsyncFd fd_;
   ssl_st* ssl_;
