@@ -20,7 +20,16 @@ static std::vector<uint64_t> numbers_after_key(std::string_view text, std::strin
   return numbers;
 }
 
-std::optional<HostSample> parse_host_sample(std::string_view stat, std::string_view meminfo) {
+// MemAvailable omits the cache of ZFS, which shrinks to `c_min` on demand. Each line has a name, a type and a
+// value.
+static uint64_t reclaimable_zfs_bytes(std::string_view arcstats) {
+  const std::vector<uint64_t> size = numbers_after_key(arcstats, "size ");
+  const std::vector<uint64_t> minimum = numbers_after_key(arcstats, "c_min ");
+  return size.empty() || minimum.empty() ? 0 : size.back() - std::min(size.back(), minimum.back());
+}
+
+std::optional<HostSample> parse_host_sample(std::string_view stat, std::string_view meminfo,
+                                            std::string_view arcstats) {
   // The columns after these are the times of guests, which the first two already include.
   constexpr size_t kIdleColumn = 3, kIoWaitColumn = 4, kColumns = 8;
   std::vector<uint64_t> ticks = numbers_after_key(stat, "cpu ");
@@ -30,10 +39,12 @@ std::optional<HostSample> parse_host_sample(std::string_view stat, std::string_v
 
   ticks.resize(kColumns);
   const uint64_t total_ticks = std::accumulate(ticks.begin(), ticks.end(), uint64_t{0});
+  const uint64_t total_bytes = total_kib[0] * 1024;
+  const uint64_t available_bytes = available_kib[0] * 1024 + reclaimable_zfs_bytes(arcstats);
   return HostSample{.busy_ticks = total_ticks - ticks[kIdleColumn] - ticks[kIoWaitColumn],
                     .total_ticks = total_ticks,
-                    .memory_bytes = total_kib[0] * 1024,
-                    .used_memory_bytes = (total_kib[0] - std::min(total_kib[0], available_kib[0])) * 1024};
+                    .memory_bytes = total_bytes,
+                    .used_memory_bytes = total_bytes - std::min(total_bytes, available_bytes)};
 }
 
 std::optional<HostUsage> host_usage_between(const HostSample& earlier, const HostSample& later) {

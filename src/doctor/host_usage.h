@@ -25,8 +25,10 @@ void fields(A& a, HostSample& sample) {
   a("usedDisk", sample.used_disk_bytes);
 }
 
-// Takes the contents of /proc/stat and /proc/meminfo, and leaves the disk and the CPU count to the caller.
-std::optional<HostSample> parse_host_sample(std::string_view stat, std::string_view meminfo);
+// Takes the contents of /proc/stat, /proc/meminfo and, with ZFS, /proc/spl/kstat/zfs/arcstats. It leaves the
+// disk and the CPU count to the caller.
+std::optional<HostSample> parse_host_sample(std::string_view stat, std::string_view meminfo,
+                                            std::string_view arcstats = {});
 // Returns nullopt unless the counters have advanced, which they have not after a reboot.
 std::optional<HostUsage> host_usage_between(const HostSample& earlier, const HostSample& later);
 

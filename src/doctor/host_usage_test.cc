@@ -21,4 +21,17 @@ TEST_CASE("host usage: waits for I/O are idle, guests count once, and the page c
   CHECK(!parse_host_sample("cpu  1 1 1 1 1 1 1 1\n", "MemTotal: 4000 kB\n").has_value());
 }
 
+TEST_CASE("host usage: the cache of ZFS is free, down to its minimum") {
+  const auto used = [](const std::string& size) {
+    const std::string arcstats =
+        "name  type data\nc_min   4    102400\nsize    4    " + size + "\ndata_size  4  7\n";
+    return parse_host_sample("cpu  1 1 1 1 1 1 1 1\n", "MemTotal: 4000 kB\nMemAvailable: 1000 kB\n", arcstats)
+               ->used_memory_bytes /
+           1024;
+  };
+  CHECK(used("2150400") == 1000U);
+  CHECK(used("1024") == 3000U);
+  CHECK(used("9000000") == 0U);
+}
+
 }  // namespace panal

@@ -1,30 +1,34 @@
 #include "monitor/sampler.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/text.h"
 #include "engine/disk/disk_space.h"
+#include "monitor/stacked_devices.h"
 
 namespace panal {
 
 // Each line of /proc/PID/net/dev has an interface, a colon, eight counters of received data, and those of
 // sent data. Both groups begin with the bytes.
-static void add_traffic(const std::string& text, bool (*is_counted)(std::string_view), IoCounters& io) {
+static std::map<std::string, IoCounters> parse_traffic(const std::string& text) {
   constexpr int kReceivedColumns = 8;
+  std::map<std::string, IoCounters> by_interface;
   for (const std::string& line : split(text, '\n')) {
     const size_t colon = line.find(':');
-    if (colon == std::string::npos || !is_counted(trim(std::string_view(line).substr(0, colon)))) continue;
+    if (colon == std::string::npos) continue;
+    IoCounters& io = by_interface[std::string(trim(std::string_view(line).substr(0, colon)))];
     char* rest = nullptr;
-    io.received_bytes += std::strtoull(line.c_str() + colon + 1, &rest, 10);
+    io.received_bytes = std::strtoull(line.c_str() + colon + 1, &rest, 10);
     for (int column = 1; column < kReceivedColumns; ++column) (void)std::strtoull(rest, &rest, 10);
-    io.sent_bytes += std::strtoull(rest, nullptr, 10);
+    io.sent_bytes = std::strtoull(rest, nullptr, 10);
   }
+  return by_interface;
 }
 
-// Bridges, tunnels and veth pairs would count the same packets again.
-static bool is_physical_interface(std::string_view name) {
-  return name.starts_with("en") || name.starts_with("eth") || name.starts_with("wl") ||
-         name.starts_with("ww");
+static void add_traffic(const IoCounters& interface, IoCounters& sum) {
+  sum.received_bytes += interface.received_bytes;
+  sum.sent_bytes += interface.sent_bytes;
 }
 
 static uint64_t paged_bytes(const std::string& vmstat, const std::string& key) {
@@ -39,28 +43,30 @@ static uint64_t paged_bytes(const std::string& vmstat, const std::string& key) {
 static void read_host_usage(HostFiles& files, const std::string& data_root, NodeUsage& usage) {
   const auto read = [&files](const char* path) { return files.read_file(path).value_or(""); };
   const auto disk = disk_space(data_root);
-  if (disk) usage.host = parse_host_sample(read("/proc/stat"), read("/proc/meminfo"));
+  if (disk)
+    usage.host =
+        parse_host_sample(read("/proc/stat"), read("/proc/meminfo"), read("/proc/spl/kstat/zfs/arcstats"));
   if (!usage.host) return;
   // As in `df`, the size excludes the free blocks that are reserved for root.
   usage.host->disk_bytes = static_cast<uint64_t>(disk->used_bytes + disk->available_bytes);
   usage.host->used_disk_bytes = static_cast<uint64_t>(disk->used_bytes);
 
-  add_traffic(read("/proc/self/net/dev"), is_physical_interface, usage.host_io);
+  const auto traffic = parse_traffic(read("/proc/self/net/dev"));
+  const auto names = std::views::keys(traffic);
+  for (const std::string& name : physical_interfaces(files, {names.begin(), names.end()}))
+    add_traffic(traffic.at(name), usage.host_io);
   const std::string vmstat = read("/proc/vmstat");
   usage.host_io.read_bytes = paged_bytes(vmstat, "pgpgin");
   usage.host_io.written_bytes = paged_bytes(vmstat, "pgpgout");
 }
 
-static void add_cgroup_usage(const CgroupStats& stats, ContainerUsage& usage) {
+static void add_cgroup_usage(const CgroupStats& stats, BlockDevices& devices, ContainerUsage& usage) {
   usage.cpu_time = Duration(static_cast<int64_t>(stats.cpu_total_ns));
   const auto cache = stats.memory.find(stats.v2 ? "inactive_file" : "total_inactive_file");
   usage.memory_bytes =
       stats.memory_bytes - std::min(cache == stats.memory.end() ? 0 : cache->second, stats.memory_bytes);
-  for (const BlkioCounter& counter : stats.io_bytes) {
-    const std::string operation = lower(counter.op);
-    if (operation == "read") usage.io.read_bytes += counter.value;
-    if (operation == "write") usage.io.written_bytes += counter.value;
-  }
+  usage.io.read_bytes = devices.total(stats.io_bytes, "read");
+  usage.io.written_bytes = devices.total(stats.io_bytes, "write");
 }
 
 Task<NodeUsage> sample_node(Loop& loop, Containers& containers, std::string data_root,
@@ -75,18 +81,19 @@ Task<NodeUsage> sample_node(Loop& loop, Containers& containers, std::string data
     if (const Container& c = live->record; is_wanted && c.state.pid > 0 && is_wanted(c))
       targets.push_back({{live, c.state.pid}, cgroup_of(c), network_mode(c) != "host" && !joins_network(c)});
 
-  // Runtime::usage() and HostFiles::read_file() only read files, so they are safe on another thread.
+  // Runtime::usage() and these calls of HostFiles only read files, so they are safe on another thread.
   const auto read = [&] {
     NodeUsage usage;
     read_host_usage(containers.host_files(), data_root, usage);
+    BlockDevices devices(containers.host_files());
     for (Target& target : targets) {
       const auto stats = containers.runtime().usage(target.cgroup);
       if (!stats) continue;
-      add_cgroup_usage(*stats, target.usage);
+      add_cgroup_usage(*stats, devices, target.usage);
       const std::string path = "/proc/" + std::to_string(target.usage.pid) + "/net/dev";
-      const auto is_external = [](std::string_view name) { return name != "lo"; };
       if (target.has_own_network)
-        add_traffic(containers.host_files().read_file(path).value_or(""), is_external, target.usage.io);
+        for (const auto& [name, io] : parse_traffic(containers.host_files().read_file(path).value_or("")))
+          if (name != "lo") add_traffic(io, target.usage.io);
       usage.containers.push_back(std::move(target.usage));
     }
     return usage;

@@ -79,7 +79,8 @@ static Result<Query> parse_usage_query(ApiDeps& deps, const Call& call) {
 static JsonObject metric_json(const std::vector<UsagePoint>& points, size_t metric) {
   const auto number = [metric](const UsagePoint& point, const Metrics& values) {
     constexpr double kCpuPrecision = 1e4;
-    if (point.weight == 0) return Json(nullptr);
+    // Whatever runs has memory, so 0 means that the kernel does not count it.
+    if (point.weight == 0 || (metric == kMemory && point.max[kMemory] == 0)) return Json(nullptr);
     return metric == kCpu ? Json(std::round(values[metric] * kCpuPrecision) / kCpuPrecision)
                           : Json(static_cast<int64_t>(std::llround(values[metric])));
   };

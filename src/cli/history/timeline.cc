@@ -83,7 +83,7 @@ std::string format_usage_plots(const std::vector<PlottedSeries>& all) {
   for (const PlottedSeries& series : all)
     rows.push_back({label_of(series.workload), draw_plot(series.cpu, kMinCpuScale),
                     fmt::format("{:.0f}%", 100 * peak_of(series.cpu)), draw_plot(series.memory, 1),
-                    format_binary_size(peak_of(series.memory))});
+                    peak_of(series.memory) > 0 ? format_binary_size(peak_of(series.memory)) : "-"});
   return format_table(rows, {.gap = 2});
 }
 
