@@ -569,6 +569,8 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await waitUntil('only this login is left', () => row(page, 'admin').count(), (n) => n === 1);
       const factor = page.getByRole('form', { name: 'Two-factor authentication' });
       const secret = await factor.locator('code').innerText();
+      const label = `Panal:admin%40${new URL(page.url()).host.replace(':', '_')}`;
+      await factor.locator(`a[href^="otpauth://totp/${label}?"]`).waitFor();
       await factor.getByLabel('Current password').fill(newPassword);
       await factor.getByLabel('Code from the app').fill(totp(secret, 0));
       await click(page, 'Turn on');

@@ -52,6 +52,8 @@ const makeSecret = (): string => Array.from(crypto.getRandomValues(new Uint8Arra
 
 function TotpForm({ user, isOn }: { user: string; isOn: boolean }) {
   const Secret = useMemo(makeSecret, []);
+  // Some apps overwrite an entry with the same label, in which a colon is reserved.
+  const account = `${user}@${location.host.replaceAll(':', '_')}`;
   const [Password, setPassword] = useState('');
   const [Code, setCode] = useState('');
   const { submit, isBusy, error } = useSubmit(() => refreshAfter(isOn ? sessions.post('/totp/remove', { Password, Code }) : sessions.post('/totp', { Password, Secret, Code })));
@@ -59,7 +61,7 @@ function TotpForm({ user, isOn }: { user: string; isOn: boolean }) {
     <form class="account-form" aria-label={msg('totp')} onSubmit={submit}>
       <h2>{msg('totp')}</h2>
       <p>{msg(isOn ? 'isOn' : 'isOff')}</p>
-      {!isOn && <><Command line={Secret} /><a href={`otpauth://totp/Panal:${encodeURIComponent(user)}?secret=${Secret}&issuer=Panal`}>{msg('openApp')}</a></>}
+      {!isOn && <><Command line={Secret} /><a href={`otpauth://totp/Panal:${encodeURIComponent(account)}?secret=${Secret}&issuer=Panal`}>{msg('openApp')}</a></>}
       <Entry label={msg('current')} value={Password} change={setPassword} isSecret autocomplete="current-password" />
       <Entry label={msg('code')} value={Code} change={setCode} autocomplete="one-time-code" />
       {error && <p class="bad" role="alert">{error}</p>}
