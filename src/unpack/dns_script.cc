@@ -14,6 +14,7 @@
 #include "base/fd.h"
 #include "base/host_tools.h"
 #include "base/json.h"
+#include "base/system_cas.h"
 #include "base/text.h"
 #include "model/dns_credentials.h"
 #include "model/traefik_dns_providers.h"
@@ -21,7 +22,6 @@
 #include "unpack/commands.h"
 #include "unpack/dns_script_driver.h"
 #include "unpack/sandbox.h"
-#include "unpack/system_cas.h"
 
 namespace panal {
 namespace {

@@ -10,6 +10,7 @@
 #include "base/fd.h"
 #include "base/in_root.h"
 #include "base/json.h"
+#include "base/system_cas.h"
 #include "base/text.h"
 #include "io/backup_host.h"
 #include "io/restic_extensions.h"
@@ -18,7 +19,6 @@
 #include "unpack/child_program.h"
 #include "unpack/commands.h"
 #include "unpack/sandbox.h"
-#include "unpack/system_cas.h"
 
 namespace panal {
 namespace {

@@ -1,8 +1,8 @@
 #include "unpack/fetch/certificates.h"
 
 #include "base/fd.h"
+#include "base/system_cas.h"
 #include "base/text_encoding.h"
-#include "unpack/system_cas.h"
 
 namespace panal {
 

@@ -1,4 +1,4 @@
-#include "unpack/system_cas.h"
+#include "base/system_cas.h"
 
 #include <cctype>
 #include <cstdlib>
