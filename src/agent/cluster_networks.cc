@@ -11,13 +11,13 @@ static constexpr Duration kTaskDependencyTimeout = 15s;
 static constexpr Duration kEndpointTableTimeout = 5s;
 static constexpr Duration kFirstTablesTimeout = 30s;
 
-ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces,
-                                 NodeTables& tables)
+ClusterNetworks::ClusterNetworks(Loop& loop, Containers& containers, Networks& networks,
+                                 InterfaceMtus& interfaces, PacketFilters& filters, NodeTables& tables)
     : loop_(loop),
       networks_(networks),
       tables_(tables),
-      overlays_(networks, tables),
-      mesh_(networks, tables),
+      overlays_(containers, networks, filters, tables),
+      mesh_(networks, filters, tables),
       mtus_(loop, networks, interfaces, tables) {}
 
 void ClusterNetworks::set_interrupted(bool interrupted) {

@@ -10,7 +10,8 @@ namespace panal {
 
 class ClusterNetworks {
  public:
-  ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces, NodeTables& tables);
+  ClusterNetworks(Loop& loop, Containers& containers, Networks& networks, InterfaceMtus& interfaces,
+                  PacketFilters& filters, NodeTables& tables);
 
   // apply_tables() calls this when the new tables are readable, before it routes connections by them.
   // ReachabilityMonitor uses it to keep connections away from nodes that have not responded to a probe yet.

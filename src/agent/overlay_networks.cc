@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "engine/networks/properties.h"
+#include "model/ingress_status.h"
 #include "network/ipv4.h"
 #include "network/overlay_options.h"
 #include "network/paired_ipv6.h"
@@ -28,13 +30,19 @@ Task<Result<>> OverlayNetworks::ensure(ClusterNetwork network) {
   CO_TRYV(co_await ensure_encryption(id));  // Before any packet can be sent.
   const OverlayPlan plan = make_plan(network);
   // An existing overlay is set up again only if this node's data address has changed.
-  if (overlays_.contains(id) && underlay_addresses_[id] == plan.underlay_address) co_return Result<>{};
-
-  CO_TRY(const bool preexisted, co_await networks_.kernel().ensure_overlay(plan));
-  if (preexisted) preexisting_.insert(id);
-  overlays_.insert(id);
-  underlay_addresses_[id] = plan.underlay_address;
+  if (!overlays_.contains(id) || underlay_addresses_[id] != plan.underlay_address) {
+    CO_TRY(const bool preexisted, co_await networks_.kernel().ensure_overlay(plan));
+    if (preexisted) preexisting_.insert(id);
+    overlays_.insert(id);
+    underlay_addresses_[id] = plan.underlay_address;
+  }
+  if (local.name == kHttpIngressNetwork) CO_TRYV(co_await ensure_isolation(id));
   co_return Result<>{};
+}
+
+// What an earlier daemon has left in the kernel may be newer than the saved tables.
+bool OverlayNetworks::has_newer_kernel_state(const std::string& network_id) const {
+  return !tables_.assignments.is_from_leader() && preexisting_.contains(network_id);
 }
 
 // Creates a node-local network with swarm scope, unless it exists. The settings come from the swarm or from a
@@ -52,8 +60,7 @@ Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
   const ClusterNetwork& network = table.network;
   if (network.network.ingress || !spans_nodes(network)) co_return Result<>{};
   CO_TRYV(co_await ensure(network));
-  // The peers that an earlier daemon left in the kernel may be newer than the saved tables.
-  if (!tables_.assignments.is_from_leader() && preexisting_.contains(network.meta.id)) co_return Result<>{};
+  if (has_newer_kernel_state(network.meta.id)) co_return Result<>{};
 
   std::vector<OverlayPeer> peers;
   const std::vector<IpamPool> pools = all_pools(network);
@@ -79,6 +86,34 @@ OverlayPlan OverlayNetworks::make_plan(const ClusterNetwork& network) const {
   plan.port = network.encryption.port != 0 ? network.encryption.port : tables_.data_port;
   plan.mtu = parse_overlay_options(network.network.options).value_or(OverlayOptions{}).mtu;
   return plan;
+}
+
+// ---- Isolation
+
+// An endpoint without a service is a proxy's. Only on an attachable network can it be a user's container.
+static bool is_proxy_endpoint(const NetworkTable& table, const EndpointRow& row) {
+  return row.service_id.empty() &&
+         (!table.network.network.attachable || row.service_name == kIngressProxyName);
+}
+
+// Lets the containers on the network exchange traffic only with the proxies, so that none can bypass the
+// protection of another's routes. A proxy's container exists before it joins, so its port is never blocked.
+Task<Result<>> OverlayNetworks::ensure_isolation(std::string network_id) {
+  if (has_newer_kernel_state(network_id)) co_return Result<>{};
+  OverlayProxies proxies;
+  for (const auto& [id, live] : containers_.all())
+    if (live->record.is_system) proxies.local_interface_prefixes.insert(host_interface_prefix(id));
+  if (const NetworkTable* table = tables_.find(network_id))
+    for (const EndpointRow& row : table->rows)
+      if (!row.local && is_proxy_endpoint(*table, row))
+        proxies.remote_macs.insert(mac_for_ip(parse_ip4(row.address).value_or(0)));
+
+  const auto isolated =
+      co_await filters_.isolate_overlay(networks_.sandbox_path(network_id), std::move(proxies));
+  if (isolated) co_return isolated;
+  co_return fail(wrap(std::string("failed to isolate the tasks on network ") + kHttpIngressNetwork +
+                          ", which needs nftables for bridges (or give the service its own overlay network)",
+                      isolated.error()));
 }
 
 // ---- Encryption

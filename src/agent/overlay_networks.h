@@ -3,16 +3,20 @@
 // serializes all coroutines of this class.
 #pragma once
 #include "agent/node_tables.h"
+#include "engine/containers/containers.h"
 #include "engine/networks/networks.h"
+#include "io/packet_filters.h"
 
 namespace panal {
 
 class OverlayNetworks {
  public:
-  OverlayNetworks(Networks& networks, const NodeTables& tables) : networks_(networks), tables_(tables) {}
+  OverlayNetworks(Containers& containers, Networks& networks, PacketFilters& filters,
+                  const NodeTables& tables)
+      : containers_(containers), networks_(networks), filters_(filters), tables_(tables) {}
 
-  // Creates the network on this node unless it exists, and updates its encryption. It does nothing for the
-  // ingress network, which belongs to IngressMesh.
+  // Creates the network on this node unless it exists, and updates its encryption and isolation. It does
+  // nothing for the ingress network, which belongs to IngressMesh.
   Task<Result<>> ensure(ClusterNetwork network);
   // Creates an overlay if necessary, and updates its peers.
   Task<Result<>> apply(NetworkTable table);
@@ -36,10 +40,14 @@ class OverlayNetworks {
   Task<void> remove_overlay(std::string id);
   bool is_in_use(const std::string& network_id) const;
   OverlayPlan make_plan(const ClusterNetwork& network) const;
+  bool has_newer_kernel_state(const std::string& network_id) const;
+  Task<Result<>> ensure_isolation(std::string network_id);
   Task<Result<>> ensure_encryption(std::string network_id);
   OverlayEncryption make_encryption(const NetworkTable& table) const;
 
+  Containers& containers_;
   Networks& networks_;
+  PacketFilters& filters_;
   const NodeTables& tables_;
   std::set<std::string> overlays_;
   // The overlays that an earlier daemon created. Saved tables do not replace their peers, which may be newer.

@@ -87,10 +87,12 @@ struct ClusterVolumes {
 struct HttpIngressServices {
   // `secrets_dir` is on a memory-backed file system.
   HttpIngressServices(AsioLoop& loop, Database& db, Containers& containers, const Images& images,
-                      Networks& networks, Executor& executor, const std::string& secrets_dir)
+                      Networks& networks, PacketFilters& filters, Executor& executor,
+                      const std::string& secrets_dir)
       : host(loop),
         certificates(db),
-        node({loop, containers, images, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
+        node({loop, containers, images, networks, host, filters, certificates,
+              secrets_dir + "/" + kProxyDirectory}) {
     executor.ingress = &node;
   }
 

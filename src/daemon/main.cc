@@ -335,7 +335,7 @@ ServeHttp make_http_handler(Loop& loop) {
 // network namespace while there is one.
 void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
   transport.on_listening = std::bind_front(&firewall::HostFirewall::set_tcp_ports, &kernel.host_firewall());
-  kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
+  kernel.tunnel().sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
 }
 
 // Runs the daemon until it stops, and then exits without running destructors. Coroutines may still be waiting
@@ -415,11 +415,13 @@ Result<> run(DaemonOptions options) {
   const auto device_watch = make_directory_watch(loop);
   NodeDevices devices({loop, host_files, *device_watch, containers, options.cdi_spec_dirs},
                       device_policy(options));
-  TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
-                         devices, storage.plugins, describe_node(info), secrets_dir, ids});
+  TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(),
+                         kernel.packet_filters(), peers, devices, storage.plugins, describe_node(info),
+                         secrets_dir, ids});
   ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
                                  program_dir + "/panal-unpack", ids);
-  HttpIngressServices ingress(loop, *db, containers, images, networks, executor, secrets_dir);
+  HttpIngressServices ingress(loop, *db, containers, images, networks, kernel.packet_filters(), executor,
+                              secrets_dir);
   FactServices facts(loop, containers, ingress.node, executor);
   AddressServices address(loop, kernel.host_firewall(), transport, containers, facts, executor, options);
   SwarmNode swarm(

@@ -8,6 +8,7 @@
 #include "sys/network/drift_monitor.h"
 #include "sys/network/host_port_sockets.h"
 #include "sys/network/interface_mtus.h"
+#include "sys/network/linux_packet_filters.h"
 #include "sys/network/path_prober.h"
 #include "sys/network/underlays.h"
 
@@ -44,6 +45,7 @@ class LinuxNetwork final : public KernelNetwork {
   FirewallStatus firewall_status() override { return firewall_.status(); }
   Task<void> sync_firewall() override { return firewall_.sync(); }
   firewall::HostFirewall& host_firewall() { return firewall_; }
+  PacketFilters& packet_filters() { return packet_filters_; }
 
   // ---- Bridges and published ports
   Task<Result<>> ensure_bridge(BridgePlan plan) override { return bridges_.ensure(std::move(plan)); }
@@ -98,8 +100,7 @@ class LinuxNetwork final : public KernelNetwork {
   InterfaceMtus& interface_mtus() { return interface_mtus_; }
 
   // ---- The WireGuard transport
-  Tunnel& tunnel() { return tunnel_; }
-  TunnelSandbox& tunnel_sandbox() { return tunnel_sandbox_; }
+  LinuxTunnel& tunnel() { return tunnel_; }
 
   // ---- DNS
   DnsServers& dns_servers() { return dns_servers_; }
@@ -115,6 +116,7 @@ class LinuxNetwork final : public KernelNetwork {
   Scope scope_;
   firewall::HostFirewall firewall_;
   HostRules host_rules_{loop_, scope_, firewall_};
+  LinuxPacketFilters packet_filters_{loop_, host_rules_};
   BridgeAddressWatch bridge_address_watch_{loop_, scope_};
   Bridges bridges_{loop_, host_rules_, firewall_, bridge_address_watch_};
   HostPorts host_ports_{loop_, scope_};

@@ -24,6 +24,7 @@ static constexpr const char* kProxyFilter = R"(table inet proxy {
   set targets { type ipv4_addr . inet_service; }
   chain prerouting { type filter hook prerouting priority raw; policy accept; }
   chain output { type filter hook output priority raw; policy drop; }
+  chain forward { type filter hook forward priority raw; policy drop; }
 }
 flush chain inet proxy prerouting
 flush chain inet proxy output

@@ -18,6 +18,7 @@ class LinuxTunnel final : public Tunnel {
  public:
   LinuxTunnel(AsioLoop& loop, Scope& scope, firewall::HostFirewall& firewall, TunnelSandbox& sandbox)
       : loop_(loop), scope_(scope), firewall_(firewall), sandbox_(sandbox) {}
+  TunnelSandbox& sandbox() { return sandbox_; }
 
   Result<TunnelKeys> generate_keys() override { return generate_tunnel_keys(); }
   Result<std::string> public_key_of(const std::string& private_key) override {

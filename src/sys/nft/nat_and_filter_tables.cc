@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.h"
 #include "model/swarm_ports.h"
 #include "network/tunnel_address.h"
 
@@ -168,6 +169,45 @@ std::string isolation_table() {
   }}
 )",
                                                 kIsolatedGroup));
+}
+
+// A container can forge its addresses, so its own node decides by the bridge port whether it is a proxy. The
+// check of frames from vxlan0 is for senders on nodes without this table. vxlan0 itself responds to requests
+// for a neighbor's address, and sends none of them on.
+std::string proxy_only_table(const OverlayProxies& proxies) {
+  std::string rules;
+  for (const std::string& prefix : proxies.local_interface_prefixes)
+    rules += fmt::format("    iifname \"{0}*\" accept\n    oifname \"{0}*\" accept\n", prefix);
+  if (!proxies.remote_macs.empty())
+    rules += fmt::format(R"(    iifname "vxlan0" ether saddr {{ {0} }} accept
+    oifname "vxlan0" ether daddr {{ {0} }} accept
+    oifname "vxlan0" ether type arp accept
+    oifname "vxlan0" icmpv6 type nd-neighbor-solicit accept
+)",
+                         join(std::vector(proxies.remote_macs.begin(), proxies.remote_macs.end()), ", "));
+  return versioned(
+      fmt::format("bridge {}", kProxyOnlyTable),
+      fmt::format("  chain forward {{\n    type filter hook forward priority 0; policy drop;\n{}  }}\n",
+                  rules));
+}
+
+// The chain precedes NAT, so it covers both the forwarded connections and those that the daemon relays.
+std::string local_ports_table(const std::string& name, const HostPortSet& ports) {
+  std::vector<std::string> elements;
+  for (const auto& [protocol, port] : ports) elements.push_back(fmt::format("{} . {}", protocol, port));
+  return versioned("inet " + name,
+                   fmt::format(R"(  set ports {{ type inet_proto . inet_service; elements = {{ {} }} }}
+  chain refuse {{
+    meta l4proto tcp reject with tcp reset
+    drop
+  }}
+  chain prerouting {{
+    type filter hook prerouting priority -110; policy accept;
+    ct state established,related accept
+    iifname != "lo" iifgroup != {} meta l4proto . th dport @ports fib daddr type local goto refuse
+  }}
+)",
+                               join(elements, ", "), kBridgeGroup));
 }
 
 // Returns an interface name in a form that is safe in nft input. The kernel allows almost any character in a

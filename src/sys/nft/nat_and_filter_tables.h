@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "io/packet_filters.h"
+
 namespace panal::nft {
 
 // The interface group of Panal's bridges and of panal-gw. The rules recognize them by it.
@@ -22,6 +24,11 @@ constexpr std::string_view kCommentPrefix = "panal-";
 std::string engine_table();
 // Drops frames between isolated bridge ports, except those that were sent to the gateway.
 std::string isolation_table();
+// The table in the sandbox of an overlay network on which containers exchange frames only with `proxies`.
+std::string proxy_only_table(const OverlayProxies& proxies);
+constexpr const char* kProxyOnlyTable = "proxy_only";
+// The host's table that refuses connections to `ports` from other machines. `ports` must not be empty.
+std::string local_ports_table(const std::string& name, const HostPortSet& ports);
 // Returns the comment in a table's text, which identifies its version.
 std::string version_comment_of(const std::string& text);
 // The table in the namespace of the VXLAN sockets. Its two sets hold the nodes that recently received traffic
