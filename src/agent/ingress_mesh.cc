@@ -7,6 +7,7 @@
 #include "swarm/allocator/ipv6_pool.h"
 #include "swarm/mesh_service.h"
 #include "swarm/spec/closed_ports.h"
+#include "swarm/spec/local_ports.h"
 
 namespace panal {
 
@@ -27,19 +28,34 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
   // The node has an address, but the leader has not allocated its mesh index yet.
   if (table.self.mesh_address.empty()) co_return Result<>{};
   add_published_ports(assignments, table);
+  HostPortSet local;
+  if (has_local_ports(assignments, tables_.node_id))
+    for (const MeshPort& port : table.ports) local.emplace(port.protocol, port.published);
+  // A port is closed before the mesh serves it, and until it no longer does.
+  HostPortSet old_and_new = local_ports_;
+  old_and_new.insert(local.begin(), local.end());
+  if (!local.empty()) CO_TRYV(co_await set_local_ports(std::move(old_and_new)));
+
   if (!is_ready()) {
     CO_TRY(preexisted_, co_await networks_.kernel().ensure_mesh(table));
     placement_ = placement;
   }
   if (tables_.keeps_kernel_routes() && preexisted_) co_return Result<>{};
-  co_return co_await networks_.kernel().set_mesh(table);
+  CO_TRYV(co_await networks_.kernel().set_mesh(table));
+  co_return co_await set_local_ports(std::move(local));
+}
+
+Task<Result<>> IngressMesh::set_local_ports(HostPortSet ports) {
+  local_ports_ = ports;
+  return filters_.set_local_ports(PacketFilters::PortOwner::kMesh, std::move(ports));
 }
 
 Task<void> IngressMesh::remove() {
   networks_.mesh_ports().reconcile({});
   if (!std::exchange(placement_, std::nullopt)) co_return;
-  if (const auto removed = co_await networks_.kernel().remove_mesh(); !removed)
-    log::warn("failed to remove the routing mesh", {{"error", removed.error().message}});
+  auto removed = co_await networks_.kernel().remove_mesh();
+  if (removed) removed = co_await set_local_ports({});
+  if (!removed) log::warn("failed to remove the routing mesh", {{"error", removed.error().message}});
 }
 
 // Returns the ingress network's subnet and this node's address in it, or nullopt if the node has none. An

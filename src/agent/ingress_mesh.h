@@ -5,12 +5,14 @@
 #pragma once
 #include "agent/node_tables.h"
 #include "engine/networks/networks.h"
+#include "io/packet_filters.h"
 
 namespace panal {
 
 class IngressMesh {
  public:
-  IngressMesh(Networks& networks, const NodeTables& tables) : networks_(networks), tables_(tables) {}
+  IngressMesh(Networks& networks, PacketFilters& filters, const NodeTables& tables)
+      : networks_(networks), filters_(filters), tables_(tables) {}
 
   // Creates, updates or removes the mesh. It does nothing until this node has an address in the ingress
   // network.
@@ -28,9 +30,12 @@ class IngressMesh {
   std::optional<Placement> find_placement(const Assignments& assignments) const;
   MeshTable make_table(const Assignments& assignments) const;
   void add_published_ports(const Assignments& assignments, MeshTable& table);
+  Task<Result<>> set_local_ports(HostPortSet ports);
 
   Networks& networks_;
+  PacketFilters& filters_;
   const NodeTables& tables_;
+  HostPortSet local_ports_;             // Those that are closed to other machines.
   std::optional<Placement> placement_;  // Set while the mesh exists in the kernel.
   bool preexisted_ = false;  // An earlier daemon created it, so it may be newer than the saved tables.
 };

@@ -157,8 +157,7 @@ TEST_CASE("doctor: a CA rotation is a problem when a node that is down or slow b
   CHECK(check_swarm(swarm.store, swarm.facts).problems.at(1).message.ends_with("It waits for b."));
 }
 
-TEST_CASE(
-    "doctor: a laptop that offers published ports through the tunnel gets a hint until it has the label") {
+TEST_CASE("doctor: a node whose battery closes its published ports gets a hint until it has a label") {
   SurveyedSwarm swarm;
   swarm.add("a", NodeRole::kManager);
   Node laptop = swarm.store.nodes.at("a");
@@ -172,9 +171,11 @@ TEST_CASE(
   service.meta.id = "s";
   service.ports = {{.target = 5432, .published = 5432}};
   swarm.put(Kind::kService, service);
-  CHECK(hints() == 1);
+  REQUIRE(hints() == 1);
+  CHECK(check_swarm(swarm.store, swarm.facts).hints[0].message.contains("cannot reach"));
   CHECK(swarm.summary() == "");
-  laptop.spec.labels["panal.publish"] = "no";
+  SUBCASE("roaming") { laptop.spec.labels["panal.roaming"] = "yes"; }
+  SUBCASE("stationary") { laptop.spec.labels["panal.publish"] = "yes"; }
   swarm.put(Kind::kNode, laptop);
   CHECK(hints() == 0);
 }

@@ -30,7 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<> mount_tmpfs(const std::string& name, const std::string& target) {
-  TRYV(make_dirs(target, 0755));
+  if (!exists(target)) TRYV(make_dirs(target, 0755));
   if (::mount(name.c_str(), target.c_str(), "tmpfs", 0, "mode=755,size=16m") == 0) return {};
   return fail(sys_error(errno, "mount", target));
 }
@@ -221,6 +221,9 @@ Result<> LabMachines::enter_init_namespaces(const LabNode& node) const {
     return fail(sys_error(errno, "mount", "/"));
   TRYV(enter_namespace(state_.netns_path(node.name), CLONE_NEWNET));
   TRYV(mount_private_cgroup_view(state_.node_dir(node)));
+  // A node with the battery of a laptop that runs the lab would count as roaming, and close its ports.
+  if (const char* supplies = "/sys/class/power_supply"; !list_dir_or_empty(supplies).empty())
+    TRYV(mount_tmpfs("supplies", supplies));
   return mount_private_run_dir(state_.node_dir(node), state_.socket_path(node));
 }
 

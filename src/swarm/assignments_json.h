@@ -4,6 +4,7 @@
 #include "model/cluster_volume_json.h"
 #include "swarm/assignments.h"
 #include "swarm/spec/closed_ports.h"
+#include "swarm/spec/local_ports.h"
 
 namespace panal {
 
@@ -27,6 +28,8 @@ struct MeshNodeInfo {
   std::string hostname, release;
   bool is_down = false;
   bool has_closed_ports = false;
+  // has_local_ports() for each transport, so that a switch changes no entry.
+  bool has_local_ports_if_plain = false, has_local_ports_if_tunnel = false;
 
   MeshNodeInfo() = default;
   explicit MeshNodeInfo(const Node& n)
@@ -37,7 +40,9 @@ struct MeshNodeInfo {
         mesh_index(n.mesh_index),
         transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key},
         raft_id(n.transport.public_key.empty() ? 0 : n.raft_id),
-        has_closed_ports(wants_closed_ports(n)) {
+        has_closed_ports(wants_closed_ports(n)),
+        has_local_ports_if_plain(has_local_ports(n, /*uses_tunnel=*/false)),
+        has_local_ports_if_tunnel(has_local_ports(n, /*uses_tunnel=*/true)) {
     if (raft_id != 0) public_addresses = n.public_addresses;
     if (n.mesh_index > kMaxDescribedIndex) return;
     hostname = n.description.hostname;
@@ -58,6 +63,8 @@ struct MeshNodeInfo {
     n.description.engine_version = std::move(release);
     if (is_down) n.state = NodeState::kDown;
     if (has_closed_ports) n.spec.labels[kPublishLabel] = "no";
+    if (has_local_ports_if_plain) n.spec.labels[kRoamingLabel] = "yes";
+    n.description.has_battery = has_local_ports_if_tunnel;
     return n;
   }
 };
@@ -79,6 +86,8 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("Release", n.release);
   a.opt("Down", n.is_down);
   a.opt("ClosedPorts", n.has_closed_ports);
+  a.opt("LocalPorts", n.has_local_ports_if_plain);
+  a.opt("LocalPortsInTunnel", n.has_local_ports_if_tunnel);
 }
 // Encodes or decodes a list of nodes with only the fields of MeshNodeInfo.
 template <class A>

@@ -17,6 +17,7 @@ struct RouteTables {
   const Assignments& assignments;
   const std::set<std::string>& unreachable_nodes;
   const std::set<std::string>& outdated_networks;
+  std::string node_id = {};
 };
 
 // A task or a container on one network.

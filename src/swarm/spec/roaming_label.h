@@ -1,5 +1,5 @@
-// The node label panal.roaming=yes, for a machine that sleeps or moves. Its absence raises no alert, and it
-// never holds the floating address.
+// The node label panal.roaming=yes, for a machine that sleeps or moves. Its absence raises no alert, it
+// never holds the floating address, and other machines cannot reach its published ports (local_ports.h).
 #pragma once
 #include "base/text.h"
 #include "model/cluster.h"

@@ -324,6 +324,7 @@ class SleepingManagersTest(InternetCase):
         laptop = self.cluster.host(3)
         self.cluster.docker("node", "demote", "node3").check()
         until(lambda: self.cluster.nodes()["node3"]["ManagerStatus"] == "", "node3 is a worker")
+        self.cluster.docker("node", "update", "--label-add", "panal.publish=yes", "node3").check()
         load = self.load()
         laptop.run_in("sh", "-ec", "cd /sys/class; mount -t tmpfs supplies power_supply; mkdir power_supply/BAT0; echo Battery > power_supply/BAT0/type").check()
         laptop.restart()
