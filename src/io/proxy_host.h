@@ -23,6 +23,8 @@ class ProxyHost {
   virtual ~ProxyHost() = default;
   // Returns the path of haproxy without symlinks, or an empty string if it is not installed.
   virtual std::string find_haproxy() = 0;
+  // Returns the host's trusted CAs as PEM, or an empty string if it has none.
+  virtual std::string read_trusted_cas() = 0;
   // Sends `request` to a Unix socket, and returns everything that arrives until the server closes the
   // connection. The proxy owns the socket's directory, so a symlink at `path` is not followed.
   virtual Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) = 0;

@@ -122,7 +122,8 @@ HaproxyOptions ProxyConfig::options(const std::string& dir) const {
           .trusted_ranges_by_port = desired_->trusted_ranges_by_port,
           .clients_by_port = desired_->clients_by_port,
           .uses_default_certificate = desired_->uses_default_certificate,
-          .hosts_with_tls_options = desired_->hosts_with_tls_options};
+          .hosts_with_tls_options = desired_->hosts_with_tls_options,
+          .trusted_cas = desired_->trusted_cas};
 }
 
 // Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also

@@ -21,6 +21,7 @@ class ProxyConfig {
     std::map<uint16_t, std::vector<std::string>> clients_by_port = {};
     bool uses_default_certificate = false;
     std::set<std::string> hosts_with_tls_options = {};
+    std::string trusted_cas = {};
     bool operator==(const Desired&) const = default;
   };
   ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}

@@ -11,22 +11,24 @@ namespace panal {
 // HAProxy 2.6 can crash if a server is deleted while a finished request still refers to it.
 static constexpr Duration kServerDeleteDelay = 60s;
 static constexpr size_t kMaxUnusedBackendChanges = 32;
-static constexpr std::string_view kH2cSuffix = "_h2c", kHttpsSuffix = "_tls", kHttpsHttp1Suffix = "_tls1";
+static constexpr std::pair<RouteProtocol, std::string_view> kProtocolSuffixes[] = {
+    {RouteProtocol::kH2c, "_h2c"},
+    {RouteProtocol::kHttps, "_tls"},
+    {RouteProtocol::kHttpsHttp1, "_tls1"},
+    {RouteProtocol::kVerifiedHttps, "_tlsv"}};
 
 std::string server_name(const ProxyServer& server) {
   std::string name = server.task_id + "_" + server.target.address + "_" + std::to_string(server.target.port);
-  if (server.protocol == RouteProtocol::kH2c) name += kH2cSuffix;
-  if (server.protocol == RouteProtocol::kHttps) name += kHttpsSuffix;
-  if (server.protocol == RouteProtocol::kHttpsHttp1) name += kHttpsHttp1Suffix;
+  for (const auto& [protocol, suffix] : kProtocolSuffixes)
+    if (server.protocol == protocol) name += suffix;
   return name;
 }
 
 // The format is TASK_ADDRESS_PORT, with a suffix for any protocol but HTTP/1.1.
 std::optional<ProxyServer> parse_server_name(const std::string& name) {
-  const RouteProtocol protocol = name.ends_with(kH2cSuffix)          ? RouteProtocol::kH2c
-                                 : name.ends_with(kHttpsSuffix)      ? RouteProtocol::kHttps
-                                 : name.ends_with(kHttpsHttp1Suffix) ? RouteProtocol::kHttpsHttp1
-                                                                     : RouteProtocol::kHttp1;
+  RouteProtocol protocol = RouteProtocol::kHttp1;
+  for (const auto& [candidate, suffix] : kProtocolSuffixes)
+    if (name.ends_with(suffix)) protocol = candidate;
   std::vector<std::string> parts = split(name, '_');
   if (protocol != RouteProtocol::kHttp1) parts.pop_back();
   if (parts.size() != 3 || !parse_ip4(parts[1])) return std::nullopt;

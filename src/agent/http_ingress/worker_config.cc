@@ -107,7 +107,7 @@ WorkerConfig::WorkerConfig(const std::map<std::string, std::string>& files) {
   for (const auto& [name, text] : files) {
     if (name == kHaproxyConfigFile)
       sections_ = parse_config_sections(text);
-    else if (name == kHaproxyLuaFile && !text.empty())
+    else if ((name == kHaproxyLuaFile || name == kHaproxyCaFile) && !text.empty())
       sections_[name] = text;
     else if (name.ends_with(".map"))
       maps_[name] = parse_map_entries(text);

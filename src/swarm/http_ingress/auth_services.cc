@@ -64,8 +64,8 @@ Result<> link_auth_site(std::span<const HttpRoute> routes, const HttpRoute& rout
       !std::ranges::all_of(site->middlewares, passes_auth_request) ||
       (site->source_id.starts_with(kContainerSourcePrefix) && !may_use_container))
     return fail(Code::kInvalid,
-                "the proxy cannot verify a certificate, and no router passes the URL unchanged to a service: "
-                "use the service's own name and port, as in http://authelia:9091");
+                "no router passes the URL unchanged to a service: use the service's own name and port, as in "
+                "http://authelia:9091");
   auth.source_id = site->source_id;
   auth.network_id = site->network_id;
   auth.port = site->port;
@@ -87,6 +87,10 @@ class AuthServiceFinder {
   Result<> link(const HttpRoute& route, middleware::ForwardAuth& auth) const {
     std::string name = auth.authority.substr(0, auth.authority.find(':'));
     if (name.starts_with("tasks.")) name.erase(0, name.find('.') + 1);
+    // HAProxy compares only DNS names, and would accept any certificate of a trusted CA for an address.
+    if (auth.protocol == RouteProtocol::kVerifiedHttps && is_address_host(name))
+      return fail(Code::kInvalid,
+                  "the certificate of an IP address cannot be verified: use the server's name");
     // No alias can stand for an address, or for one of Traefik's extra hosts.
     const bool is_fixed = is_address_host(auth.upstream_host) || auth.upstream_host == kHostGatewayName;
     const auto found = find(name, route);
@@ -148,9 +152,10 @@ std::string auth_backend_id(const middleware::ForwardAuth& auth) {
     return new_route({.id = kTraefikSource},
                      fmt::format("auth.{}.{}", auth.authority, static_cast<int>(auth.protocol)))
         .id;
-  return new_route({.id = auth.source_id},
-                   fmt::format("auth.{}.{}.{}", auth.network_id, auth.port, static_cast<int>(auth.protocol)))
-      .id;
+  std::string key = fmt::format("auth.{}.{}.{}", auth.network_id, auth.port, static_cast<int>(auth.protocol));
+  // A backend verifies one name, and a service may have several.
+  if (auth.protocol == RouteProtocol::kVerifiedHttps) key += "." + auth.authority;
+  return new_route({.id = auth.source_id}, key).id;
 }
 
 static HttpRoute auth_backend(const middleware::ForwardAuth& auth) {

@@ -375,12 +375,15 @@ class RuleWriter {
 }  // namespace
 
 // Few servers accept a WebSocket over HTTP/2. Without txn.server_name, the handshake has no name.
-static std::string_view protocol_arguments(RouteProtocol protocol) {
+static std::string protocol_arguments(RouteProtocol protocol) {
   switch (protocol) {
     case RouteProtocol::kH2c:
       return " proto h2 ws h1";
     case RouteProtocol::kHttps:
       return " ssl verify none sni var(txn.server_name) alpn h2,http/1.1 ws h1";
+    case RouteProtocol::kVerifiedHttps:  // HAProxy checks the certificate against the name in the handshake.
+      return fmt::format(" ssl verify required ca-file {} sni var(txn.server_name) alpn h2,http/1.1 ws h1",
+                         kHaproxyCaFile);
     case RouteProtocol::kHttpsHttp1:
       return " ssl verify none sni var(txn.server_name)";
     case RouteProtocol::kHttp1:
@@ -412,6 +415,9 @@ std::string render_haproxy_backends(std::span<const HttpRoute> routes, const Rou
     else
       out += route.error.empty() ? RuleWriter(client, passwords).write(route)
                                  : "  http-request deny deny_status 503\n";
+    // `add server` can use only a file that the configuration has loaded.
+    if (route.protocol == RouteProtocol::kVerifiedHttps && !options.trusted_cas.empty())
+      out += fmt::format("  default-server ca-file {}\n", kHaproxyCaFile);
     if (const auto found = servers.find(route.id); found != servers.end())
       for (const RouteServer& server : found->second)
         out += "  server " + haproxy_word(server.name) + " " + server_arguments(server) + "\n";

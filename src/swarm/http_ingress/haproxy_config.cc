@@ -55,6 +55,7 @@ static std::string render_haproxy_globals(const HaproxyOptions& options, bool us
     out += fmt::format("  mworker-max-reloads {}\n", options.max_worker_reloads);
   if (uses_lua)
     out += fmt::format("  lua-load-per-thread {}/{}\n", haproxy_word(options.directory), kHaproxyLuaFile);
+  if (!options.trusted_cas.empty()) out += fmt::format("  ca-base {}\n", haproxy_word(options.directory));
   out += fmt::format("  hard-stop-after 24h\n  tune.bufsize {}\n  tune.maxrewrite {}\n", kProxyBufferBytes,
                      kProxyRewriteBytes);
   for (const std::string& name : split(kCapitalizedHeaders, ' '))
@@ -468,6 +469,7 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
   frontends.files.insert({{kHaproxyConfigFile, std::move(config)},
                           {kHaproxyCertificateList, std::move(certificate_list)},
                           {kThumbprintsMap, render_map(thumbprints)},
+                          {kHaproxyCaFile, options.trusted_cas},
                           {kHaproxyLuaFile, uses_lua ? std::string(kIngressLua) : ""}});
   return std::move(frontends.files);
 }

@@ -14,6 +14,7 @@ namespace panal {
 constexpr const char* kHaproxyConfigFile = "haproxy.cfg";
 constexpr const char* kHaproxyCertificateList = "certificates.list";
 constexpr const char* kHaproxyLuaFile = "ingress.lua";
+constexpr const char* kHaproxyCaFile = "trusted-cas.crt";
 constexpr const char* kPrioritiesMap = "priorities.map";
 constexpr const char* kSitesMap = "sites.map";
 constexpr const char* kPathsMap = "paths.map";
@@ -45,6 +46,7 @@ struct HaproxyOptions {
   bool uses_default_certificate = false;
   // As in Traefik, these hosts respond with 421 on such a connection.
   std::set<std::string> hosts_with_tls_options = {};
+  std::string trusted_cas = {};  // as PEM. Servers with RouteProtocol::kVerifiedHttps need them.
 };
 
 struct RouteServer {

@@ -8,8 +8,9 @@
 
 namespace panal {
 
-// kHttps negotiates HTTP/2, and kHttpsHttp1 does not. The proxy does not verify a server's certificate.
-enum class RouteProtocol { kHttp1, kH2c, kHttps, kHttpsHttp1 };
+// kHttps negotiates HTTP/2, and kHttpsHttp1 does not. Neither verifies the server's certificate.
+// kVerifiedHttps is kHttps with a certificate for the server's name from a CA that the node trusts.
+enum class RouteProtocol { kHttp1, kH2c, kHttps, kHttpsHttp1, kVerifiedHttps };
 
 namespace middleware {
 

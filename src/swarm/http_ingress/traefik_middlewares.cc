@@ -243,13 +243,15 @@ static Result<Middleware> take_forward_auth(TraefikOptions& all, const TraefikIn
   TraefikOptions options = take_traefik_options_below(all, "forwardauth.");
   TRY(middleware::ForwardAuth auth, parse_auth_address(take_traefik_option(options, "address")));
   TRY(const bool skips_verification, take_traefik_flag(options, "tls.insecureskipverify"));
-  auth.names_site = auth.protocol == RouteProtocol::kHttps && !skips_verification;
+  if (skips_verification && auth.protocol == RouteProtocol::kVerifiedHttps)
+    auth.protocol = RouteProtocol::kHttps;
+  if (options.contains("tls.ca"))
+    return fail(
+        Code::kInvalid,
+        "forwardauth.tls.ca is not supported: remove it, and add that CA to the trusted CAs of each node");
   // A user who is no admin can only write a name without a dot.
-  if (auth.names_site &&
-      (auth.port != 443 || !auth.authority.contains('.') || !instance.facts().has_version2))
-    return fail(Code::kInvalid,
-                "forwardauth cannot verify a certificate: use the service's own name and port, as in "
-                "http://authelia:9091");
+  auth.names_site = auth.protocol == RouteProtocol::kVerifiedHttps && auth.port == 443 &&
+                    auth.authority.contains('.') && instance.facts().has_version2;
   TRY(auth.request_headers, parse_header_names(take_traefik_option(options, "authrequestheaders")));
   TRY(auth.response_headers, parse_header_names(take_traefik_option(options, "authresponseheaders")));
   if (const std::string regex = take_traefik_option(options, "authresponseheadersregex"); !regex.empty()) {

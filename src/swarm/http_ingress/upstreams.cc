@@ -34,7 +34,7 @@ Result<std::string> parse_upstream_host(std::string_view text) {
 }
 
 std::string tls_server_name_of(const std::string& host, RouteProtocol protocol) {
-  const bool uses_tls = protocol == RouteProtocol::kHttps || protocol == RouteProtocol::kHttpsHttp1;
+  const bool uses_tls = protocol != RouteProtocol::kHttp1 && protocol != RouteProtocol::kH2c;
   return uses_tls && !is_address_host(host) ? host : "";
 }
 

@@ -221,17 +221,21 @@ Result<std::vector<std::string>> parse_header_names(std::string_view text) {
 }
 
 Result<middleware::ForwardAuth> parse_auth_address(std::string_view url) {
-  const bool is_https = url.starts_with("https://");
-  if ((!is_https && !url.starts_with("http://")) || url.size() > kMaxUrlBytes ||
+  const std::map<std::string_view, RouteProtocol> schemes = {{"http", RouteProtocol::kHttp1},
+                                                             {"https", RouteProtocol::kVerifiedHttps},
+                                                             {"https+insecure", RouteProtocol::kHttps}};
+  const auto scheme = schemes.find(url.substr(0, url.find("://")));
+  if (scheme == schemes.end() || !url.contains("://") || url.size() > kMaxUrlBytes ||
       !is_alphanumeric_or(url, "-._~:/?@!$&*+,;=%"))
     return fail(Code::kInvalid, "invalid address " + quote_label_text(url) +
                                     ": write a URL such as http://authelia:9091/api/authz/forward-auth");
   url.remove_prefix(url.find("//") + 2);
   const size_t end = std::min(url.size(), url.find_first_of("/?"));
-  middleware::ForwardAuth auth{.authority = lower(url.substr(0, end)),
-                               .target = std::string(url.substr(end)),
-                               .port = static_cast<uint16_t>(is_https ? 443 : 80),
-                               .protocol = is_https ? RouteProtocol::kHttps : RouteProtocol::kHttp1};
+  middleware::ForwardAuth auth{
+      .authority = lower(url.substr(0, end)),
+      .target = std::string(url.substr(end)),
+      .port = static_cast<uint16_t>(scheme->second == RouteProtocol::kHttp1 ? 80 : 443),
+      .protocol = scheme->second};
   if (!auth.target.starts_with('/')) auth.target.insert(0, "/");
   const size_t colon = auth.authority.find(':');
   TRYV(parse_route_host(auth.authority.substr(0, colon)));

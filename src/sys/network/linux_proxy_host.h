@@ -4,6 +4,7 @@
 // The proxy is the haproxy process of the HTTP ingress. The filter lets it open connections only to its
 // targets, which are pairs of an IPv4 address and a port.
 #pragma once
+#include "base/system_cas.h"
 #include "io/proxy_host.h"
 #include "sys/loop/asio_loop.h"
 
@@ -14,6 +15,7 @@ class LinuxProxyHost final : public ProxyHost {
   explicit LinuxProxyHost(AsioLoop& loop) : loop_(loop) {}
 
   std::string find_haproxy() override;
+  std::string read_trusted_cas() override { return read_system_cas(); }
   Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) override;
   Task<Result<>> install_filter(std::string ns_path) override;
   Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) override;
