@@ -94,6 +94,25 @@ class FileRestoreTest(RecoveryCase):
         self.assertEqual(set(os.listdir(site)), {kept + "-journal"} | {name + suffix for name in ("app.db", kept) for suffix in ("", "-wal", "-shm")})
         self.assertEqual((read_rows(database), read_rows(f"{site}/{kept}")), (["backed up"], ["backed up", "merged", "logged"]))
 
+    def test_a_mounted_file_is_not_replaced_beside_an_sqlite_log(self) -> None:
+        site, state = self.storage.directory("site").directory, self.storage.directory("state").directory
+        database = self.storage.write("site/app.db", "old")
+        self.panal("create", "--name", "alone", "-v", database + ":/data/main.db", "alpine", "sh", "-c", "echo commit > /data/main.db-wal").check()
+        self.panal("create", "-v", state + ":/data", "-v", database + ":/data/main.db", "alpine").check()
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        self.storage.write("site/app.db", "new")
+        self.panal("start", "-a", "alone").check()
+        layer = self.panal("inspect", "-f", "{{.GraphDriver.Data.UpperDir}}", "alone").check().line
+        self.assertFails(self.restore(database), f"SQLite would apply {layer}/data/main.db-wal")
+        self.panal("rm", "alone").check()
+        for name in ("site/app.db-wal", "state/main.db-journal"):
+            log = self.storage.write(name, "commit")
+            self.assertFails(self.restore(database), "SQLite would apply " + log)
+            os.truncate(log, 0)
+        self.assertEqual((sorted(os.listdir(site)), self.shell(site, "cat app.db")), (["app.db", "app.db-wal"], "new"))
+        self.restore(database).check()
+        self.assertEqual(self.shell(site, "cat app.db"), "old")
+
     def test_an_archive_has_the_directory_itself(self) -> None:
         name = "docs/[a]" + "b" * 120
         self.shell("wiki", f"mkdir -p '{name}' empty; echo one > '{name}/note'; chown -R 3000000:34 . ; chmod 2750 '{name}'; chmod 700 . empty")
