@@ -48,7 +48,7 @@ struct ShopAtHome : test::Cluster {
   DoctorReport check() const {
     ReportedFacts reported;
     reported.record("a", home_facts);
-    reported.record("b", other_facts);
+    if (!other_facts.containers.empty()) reported.record("b", other_facts);
     if (is_stale) reported.mark_stale("a");
     WorkloadFindings findings;
     add_changed_containers(store, reported, now, findings);

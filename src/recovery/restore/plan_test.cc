@@ -121,8 +121,9 @@ TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a worker's own bind mount is wr
   put(Kind::kTask, task);
   RestoreState restore = begin_restore(manifest, &store);
   place_items(&store, "a", "a", restore);
-  CHECK(restore.items[0].step == RestoreStep::kSkipped);
-  CHECK(restore.items[1].step == RestoreStep::kWaiting);
+  REQUIRE(restore.items.size() == 2);
+  for (const RestoreItem& entry : restore.items)
+    CHECK(entry.step == (entry.item.name == "data-2" ? RestoreStep::kWaiting : RestoreStep::kSkipped));
 }
 
 TEST_CASE_FIXTURE(RestoreFixture, "restore plan: a project gets the copy from its home") {
