@@ -58,6 +58,8 @@ void Checker::on_new_epoch(const Store& store, Lineage& lineage, const EpochStar
   const bool is_manual = before.options.failover == FailoverMode::kManual &&
                          store.volume(before.meta.id)->options.failover == FailoverMode::kManual;
   if (is_manual && !is_requested) world_.violate(before.name + " has failed over without a user's request");
+  if (before.failover_target.empty() && start.base.epoch < before.epoch && !descends_from(before, start.base))
+    world_.violate(before.name + " has failed over to a diverged replica without a user's request");
   if (is_requested && !before.is_lease_enforced) lineage.unfenced_epochs.insert(before.epoch);
   lineage.is_exact = false;
   lineage.older.reset();

@@ -71,10 +71,9 @@ class Scenario {
       check_stale_offer();
     else if (random_.chance(0.3))
       check_restore_after_damage();
-    if (random_.chance(0.3))
-      check_removal();
-    else
-      check_lag_after_export();
+    if (random_.chance(0.3)) return check_removal();
+    check_lag_after_export();
+    check_removed_primary();
   }
 
   const sim::SimWorld& world() const { return world_; }
@@ -400,6 +399,33 @@ class Scenario {
       return world_.violate("a current replica seems older than a backup");
     write_for(kWriteInterval);
     if (world_.run_until(seems_older, kQuietTime)) world_.violate("a write has turned idle time into lag");
+  }
+
+  // One replica gets ahead of the other, and misses the failover to that one. When the new primary is removed
+  // by force, only the diverged replica is left. The swarm does not recover from this.
+  void check_removed_primary() {
+    const Host* first = find_replicated_primary();
+    if (!first || !checker_.removed_nodes.empty()) return;
+    const ClusterVolume volume = store().volumes.begin()->second;
+    if (volume.replicas.size() != 2 || world_.shape.managers > 1) return;
+    const int behind = host_of(volume.replicas[0]).index, ahead = host_of(volume.replicas[1]).index;
+    const auto is_manager = [this](int node) { return world_.node(node).role() == NodeRole::kManager; };
+    if (is_manager(first->index) || is_manager(behind) || is_manager(ahead)) return;
+
+    faults_.cut_power(behind);
+    write_for(kMaxLag);
+    faults_.cut_power(first->index);
+    faults_.cut_power(ahead);
+    faults_.start(behind);
+    world_.run_for(kFailoverTimeout);
+    workload_.fail_over(volume.name);
+    world_.run_for(kFailoverTimeout);
+    if (!world_.leader() || store().volume(volume.meta.id)->primary != volume.replicas[0]) return;
+    faults_.cut_power(behind);
+    workload_.remove_node(behind);
+    world_.run_for(kFailoverTimeout);  // Its lease expires.
+    faults_.start(ahead);
+    world_.run_for(kFailoverTimeout);
   }
 
   void check_removal() {

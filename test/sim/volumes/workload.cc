@@ -127,6 +127,27 @@ Task<void> Workload::replace_primary(sim::SimNode* manager_node, std::string vol
          [&](const control::Context& context) { return fail_over(context, volume_name); });
 }
 
+Task<void> Workload::request_failover(sim::SimNode* manager_node, std::string volume_name) {
+  const auto statuses = co_await manager_node->manager()->volumes().statuses("");
+  if (manager_node->process->dying || world_.leader() != manager_node) co_return;
+  submit("fail over " + volume_name, [&](const control::Context& context) {
+    return control::fail_over_volume(context, volume_name, "", statuses);
+  });
+}
+
+void Workload::fail_over(const std::string& volume_name) {
+  if (sim::SimNode* leader = world_.leader())
+    leader->process->scope.spawn(request_failover(leader, volume_name));
+}
+
+void Workload::remove_node(int index) {
+  checker_.removed_nodes.insert(index);
+  const std::string& id = world_.node(index).node_id();
+  submit("remove node " + id, [&](const control::Context& context) {
+    return control::remove_node(context, id, control::NodeRemoval::kForce);
+  });
+}
+
 Task<void> Workload::fail_over_stale(sim::SimNode* manager_node) {
   const auto statuses = co_await manager_node->manager()->volumes().statuses("");
   if (manager_node->process->dying || world_.leader() != manager_node) co_return;
@@ -211,11 +232,8 @@ bool Workload::restore_availability() {
   }
   // The removal of a node may have failed.
   for (const int index : checker_.removed_nodes) {
-    const std::string& id = world_.node(index).node_id();
-    if (!store.node(id)) continue;
-    submit("remove node " + id, [&](const control::Context& context) {
-      return control::remove_node(context, id, control::NodeRemoval::kForce);
-    });
+    if (!store.node(world_.node(index).node_id())) continue;
+    remove_node(index);
     return true;
   }
   for (const auto& [id, service] : store.services) {

@@ -22,6 +22,8 @@ class Workload {
   void replace_stale_primaries();
   // Reports a violation if the status calls the volume's primary older than a replica.
   void check_is_current(const std::string& volume_name);
+  void fail_over(const std::string& volume_name);
+  void remove_node(int index);
   // Removes one service or volume. Returns false if there is nothing left.
   bool remove_next();
 
@@ -34,6 +36,7 @@ class Workload {
   void set_availability(const Node& node, Availability availability);
   void change_placement(const Service& service, const Node& node);
   Task<void> replace_primary(sim::SimNode* manager_node, std::string volume_name);
+  Task<void> request_failover(sim::SimNode* manager_node, std::string volume_name);
   Task<void> fail_over_stale(sim::SimNode* manager_node);
   Task<void> reject_stale(sim::SimNode* manager_node, std::string volume_name);
 

@@ -118,6 +118,8 @@ static std::string describe_primary_problem(const VolumeGroup& group, const Volu
 static std::string advise_user(const VolumeGroup& group, const VolumeStatus& status) {
   const std::string command = "panal volume failover " + status.volume.name;
   if (find_stale_primary(status)) return "promote the newest copy with: " + command;
+  if (!group.draft.node(status.volume.primary))
+    return "accept the loss of its latest writes with: " + command;
   if (find_member_ahead_of_store(status).empty())
     return "wait for it, or accept the loss of its latest writes with: " + command;
   // The nodes of a restored swarm reconnect one by one, and the last one may have the newest copy.
@@ -127,22 +129,28 @@ static std::string advise_user(const VolumeGroup& group, const VolumeStatus& sta
   return "promote the newest copy with: " + command;
 }
 
+static std::string explain_old_replica(const VolumeGroup& group, const VolumeStatus& status,
+                                       const std::string& replica) {
+  return fmt::format("the replica of volume {} on {} is too old for an automatic failover; {}",
+                     status.volume.name, group.name_of(replica), advise_user(group, status));
+}
+
 // Returns why the leader must not promote the volume's replica without a user's request, or an empty string.
 static std::string explain_need_for_user(const VolumeGroup& group, const VolumeStatus& status,
                                          const std::string& replica) {
   const ClusterVolume& volume = status.volume;
   // A replica is promoted only for a service that needs it, because the primary may return with newer data.
   if (group.active_services.empty()) return advise_user(group, status);
+  // A replica from before an earlier failover lacks all later writes, and is about to set its data aside.
+  const SnapshotId snapshot = group.snapshot_on(volume, replica);
+  if (snapshot.epoch < volume.epoch && !descends_from(volume, snapshot))
+    return explain_old_replica(group, status, replica);
   if (!group.draft.node(volume.primary)) return {};  // A user has removed it by force.
   // The primary must be known to obey its lease, and have stopped renewing it.
   const bool is_renewing = !group.is_lost(volume.primary) && group.observations.lease_remaining(volume) > 0s;
   if (!volume.is_lease_enforced || is_renewing) return advise_user(group, status);
-  // A replica from before an earlier failover lacks all later writes, and is about to set its data aside.
-  const SnapshotId snapshot = group.snapshot_on(volume, replica);
-  const bool has_diverged = snapshot.epoch < volume.epoch && !descends_from(volume, snapshot);
-  if (has_diverged || std::ranges::count(volume.stale_replicas, replica) > 0)
-    return fmt::format("the replica of volume {} on {} is too old for an automatic failover; {}", volume.name,
-                       group.name_of(replica), advise_user(group, status));
+  if (std::ranges::count(volume.stale_replicas, replica) > 0)
+    return explain_old_replica(group, status, replica);
   // The failover would give up writes, and the services would still be down.
   if (!group.is_eligible(*group.draft.node(replica)) && !choose_primary(group))
     return "no other node can run its services; " + advise_user(group, status);

@@ -68,6 +68,10 @@ TEST_CASE("volume failover: a replica that an earlier failover has left behind i
   bool has_diverged = false;
   SUBCASE("it has the snapshot from which the epoch began") {}
   SUBCASE("it has a later one") { has_diverged = true; }
+  SUBCASE("it has a later one, and the primary is removed") {
+    has_diverged = true;
+    c.submit(control::remove_node(c.context(), "b", control::NodeRemoval::kForce));
+  }
   c.set_state("c", NodeState::kReady);
   c.report("c", {1, has_diverged ? 2U : 1U});
   c.pass(1h);
