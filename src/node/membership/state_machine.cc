@@ -152,17 +152,23 @@ static void observe(State& state, RoleChanged changed) {
   if (state.is_changing_certificate()) state.membership.role = changed.role;
 }
 
+static void update_own_entry(Membership& membership) {
+  for (auto& [id, address] : membership.managers)
+    if (id == membership.node_id) address = membership.manager_address();
+}
+
 static void observe(State& state, const AddressesChanged& changed) {
   if (!state.is_member()) return;
   Membership& membership = state.membership;
   membership.has_moved |= changed.addresses.manager_address() != membership.manager_address();
   static_cast<NodeAddresses&>(membership) = changed.addresses;
-  for (auto& [id, address] : membership.managers)
-    if (id == membership.node_id) address = membership.manager_address();
+  update_own_entry(membership);
 }
 
 static void observe(State& state, const ManagersListed& listed) {
-  if (state.is_member() && !listed.managers.empty()) state.membership.managers = listed.managers;
+  if (!state.is_member() || listed.managers.empty()) return;
+  state.membership.managers = listed.managers;
+  update_own_entry(state.membership);  // The list may predate this node's move.
 }
 
 static void observe(State& state, const ManagerFound& found) {

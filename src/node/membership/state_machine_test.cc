@@ -81,6 +81,14 @@ TEST_CASE("membership: a manager that moves updates its own entry, and remembers
   CHECK(*moved.address_of_manager("other") == "10.0.0.2:2377");
 }
 
+TEST_CASE("membership: a list from before a manager's move does not bring back its old address") {
+  NodeAddresses addresses = manager_membership();
+  addresses.address = "10.0.0.9";
+  const State moved = next(active_manager(), AddressesChanged{addresses});
+  const State listed = next(moved, ManagersListed{manager_membership().managers});
+  CHECK(*listed.membership.address_of_manager("self") == "10.0.0.9:2377");
+}
+
 TEST_CASE("membership: the newest eight join hosts are kept, each once") {
   State state = active_manager();
   for (const char host : std::string("abcdefghic")) state = next(state, JoinHostAdded{{host}});
