@@ -158,8 +158,11 @@ Result<> Migration::examine_nodes() {
 
   for (const SwarmNode& node : own.nodes)
     if (node.id != own.node_id && node.is_ready && !ssh_hosts_.emplace(node.hostname, node.address).second)
-      return fail(Code::kConflict,
-                  "two nodes have the hostname " + node.hostname + ": rename one, and restart its Docker");
+      return fail(
+          Code::kConflict,
+          fmt::format(
+              "two nodes have the hostname {}, at {} and at {} (ID {}): rename one, and restart its Docker",
+              node.hostname, ssh_hosts_.at(node.hostname), node.address, node.id));
   TRY(ssh_hosts_, apply_ssh_flags(args_, ssh_hosts_));
   for (const SwarmNode& node : own.nodes) {
     if (node.id == own.node_id || !node.is_ready) continue;
