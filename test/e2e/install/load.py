@@ -7,16 +7,17 @@ import net
 from talk import until
 
 PORTS = {"routing mesh": 8080, "HTTP route": 80}
-CALLER = "while :; do timeout 30 wget -qO /dev/null http://web:3000/ && echo ok || echo failed; sleep 0.2; done"
+CALLER = "while :; do error=$(timeout 90 wget -qO /dev/null http://web:3000/ 2>&1) && echo ok || echo failed at $(date +%T): $error; sleep 0.2; done"
 
 
 def deploy(manager):
     manager.load("hostname")
     manager.sh("panal network create -d overlay app").check()
-    dns_defaults = "--dns-option timeout:5 --dns-option attempts:2"  # Test hosts give up after one second.
+    # A query waits for the next daemon, whose start has no time limit on a busy machine. The second attempt repeats one that a killed daemon had read.
+    dns_options = "--dns-option timeout:30 --dns-option attempts:2"
     route = "--label 'panal.ingress=site.test tls=off port=3000'"
     manager.sh(f"panal service create -q --name web --mode global --network app -p 8080:3000 {route} hostname", timeout=120).check()
-    manager.sh(f"panal service create -q --name caller --mode global --network app {dns_defaults} hostname sh -c '{CALLER}'", timeout=120).check()
+    manager.sh(f"panal service create -q --name caller --mode global --network app {dns_options} hostname sh -c '{CALLER}'", timeout=120).check()
 
 
 def running_tasks(manager):
@@ -36,7 +37,7 @@ class Load:
 
     def __enter__(self):
         self.wait_until_served()
-        self.failed_calls = self._calls().count("failed")
+        self.earlier_failures = set(self._failed_calls())
         for thread in self.threads:
             thread.start()
         return self
@@ -46,12 +47,14 @@ class Load:
         for thread in self.threads:
             thread.join()
         if not error:
-            calls = self._calls()
-            self.failures += ["a request between tasks"] * (calls.count("failed") - self.failed_calls)
+            self.failures += [f"a request between tasks {line}" for line in self._failed_calls() if line not in self.earlier_failures]
             assert self.responses > 0
 
     def _calls(self):
         return [line for system in self.systems.hosts for line in system.sh("panal ps -qf name=caller | xargs -r -n1 panal logs").check().lines]
+
+    def _failed_calls(self):
+        return [line for line in self._calls() if line != "ok"]
 
     def _request(self, number, port):
         """Returns the error, if any."""

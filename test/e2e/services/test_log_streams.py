@@ -14,6 +14,8 @@ def name_of(pid):
 
 class ManyTasksTest(SwarmCase):
     long = True
+    # The hundred starts can keep a small machine busy for longer than an election timeout. A single manager cannot lose an election.
+    managers, workers = 1, 4
 
     def test_logs_of_a_hundred_tasks(self):
         count = "trap 'exit 0' TERM; i=0; while :; do echo $i; i=$((i+1)); sleep 2; done"
@@ -23,7 +25,7 @@ class ManyTasksTest(SwarmCase):
         def open_files():
             return [len(os.listdir(f"/proc/{pid}/fd")) for host in self.cluster.hosts for pid in lab.children_of(host.init_pid) if name_of(pid) == "panald"]
         before = open_files()
-        follower = self.cluster.host(2).stream("service", "logs", "-f", "--no-trunc", "many")
+        follower = self.cluster.host(1).stream("service", "logs", "-f", "--no-trunc", "many")
         said = {}
         while len(said) < 100 or min(map(len, said.values())) < 4:
             task, _, number = follower.next_line().partition("|")
