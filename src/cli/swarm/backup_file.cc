@@ -25,6 +25,13 @@ static Result<std::string> find_unlock_key(std::string_view backup) {
   return string_at(*tables, {"cluster", "UnlockKey"});
 }
 
+// A seal is the cipher for one file, and open_seal() needs its name to decrypt. The whole backup is one
+// record, at position 0.
+static std::string seal_backup(std::string_view backup, const std::string& key) {
+  const SealPtr seal = create_seal(derive_vault_key(key));
+  return std::string(kSealedHeader) + base64_encode(seal->name()) + "\n" + seal->encrypt(0, backup);
+}
+
 Result<std::string> fetch_backup_file(const client::Client& client) {
   std::string text;
   TRYV(client.swarm().back_up([&](std::string_view data) {
@@ -34,15 +41,16 @@ Result<std::string> fetch_backup_file(const client::Client& client) {
   if (text.size() > kMaxBackupBytes) return fail(Code::kTooLarge, "the backup is larger than 1 GiB");
   TRY(const std::string unlock_key, find_unlock_key(text));
   // Only a swarm with autolock has an unlock key, so only its backup is encrypted.
-  if (unlock_key.empty()) {
-    text.insert(0, kPlainHeader);
-  } else {
-    // A seal is the cipher for one file, and open_seal() needs its name to decrypt. The whole backup is one
-    // record, at position 0.
-    const SealPtr seal = create_seal(derive_vault_key(unlock_key));
-    text = std::string(kSealedHeader) + base64_encode(seal->name()) + "\n" + seal->encrypt(0, text);
-  }
+  if (!unlock_key.empty()) return seal_backup(text, unlock_key);
+  text.insert(0, kPlainHeader);
   return text;
+}
+
+std::string encrypt_backup_file(std::string& text) {
+  CHECK(text.starts_with(kPlainHeader));
+  std::string key = "BACKUPKEY-1-" + hex(generate_vault_key().secret);
+  text = seal_backup(std::string_view(text).substr(kPlainHeader.size()), key);
+  return key;
 }
 
 bool is_encrypted_backup(std::string_view text) { return text.starts_with(kSealedHeader); }
@@ -55,7 +63,10 @@ Result<std::string> decode_backup(const std::string& text) {
   const std::string name =
       base64_decode(text.substr(kSealedHeader.size(), name_end - kSealedHeader.size())).value_or("");
   const std::string key(trim(prompt_line(::isatty(0) ? "Enter unlock key: " : "", /*hide_input=*/true)));
-  if (key.empty()) return fail(Code::kInvalid, "the backup is encrypted: enter the swarm's unlock key");
+  if (key.empty())
+    return fail(
+        Code::kInvalid,
+        "the backup is encrypted: enter the swarm's unlock key, or the key that `swarm upgrade` has printed");
   const VaultKey vault_key = derive_vault_key(key);
   // All derived keys have the same ID, so this validates only the seal's name. Decryption detects a wrong
   // key.

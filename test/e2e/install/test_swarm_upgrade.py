@@ -94,7 +94,7 @@ class SingleNodeUpgradeTest(_UpgradeCase):
         sh = self.first.sh
         self.first.install().check()
         self.first.load("hostname")
-        sh("panal swarm init && panal service create -q --name web hostname").check()
+        sh("panal swarm init && printf hunter2 | panal secret create password - && panal service create -q --name web hostname").check()
         container, (old_version,) = sh("panal ps -q").line, self.versions()
         self.assertEqual(self.upgrade("/downloads/*").check().lines, [f"All nodes run Panal {old_version}."])
         self.assertFails(self.upgrade("/etc/passwd"), "is not an archive or a Debian package")
@@ -110,13 +110,23 @@ class SingleNodeUpgradeTest(_UpgradeCase):
         sh("cat > /etc/panal/daemon.json", input='{"nosuch": 1}').check()
         self.assertFails(self.upgrade("/root/next.tgz"), "nothing was changed", "nosuch")
         sh("rm /etc/panal/daemon.json").check()
-        self.assertFails(self.upgrade("/root/next.tgz"), "still runs " + old_version)
+        failed = self.upgrade("/root/next.tgz")
+        self.assertFails(failed, "still runs " + old_version)
         self.assertEqual(sh("panal ps -q; ls -d /usr/lib/.panal-*").lines, [container])
         self.assertEqual(sh("stat -c %a /root/.local/state/panal/swarm-*.backup").lines, ["600"])
+        self.assertEqual(sh("grep -rlE 'hunter2|aHVudGVyMg|PRIVATE KEY|BACKUPKEY' /root/.local/state").lines, [])
 
         # Another daemon, such as a lab's, must leave the installation alone.
         sh("rm /run/panal-daemon.pid").check()
         self.assertFails(self.upgrade("/root/next.tgz"), "nothing was changed", "was not started by")
+
+        # The way back needs the key that the command has printed.
+        [key] = re.findall(r"BACKUPKEY\S+", failed.out)
+        restore = "panal swarm restore /root/.local/state/panal/swarm-*.backup"
+        sh("panal swarm leave --force").check()
+        self.assertFails(sh(restore), "the backup is encrypted")
+        sh(restore, input=key).check()
+        self.assertEqual(sh("panal secret ls --format '{{.Name}}'").lines, ["password"])
 
 
 class SwarmUpgradeTest(_UpgradeCase):

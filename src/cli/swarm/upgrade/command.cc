@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <cstring>
 
 #include "base/text.h"
@@ -180,16 +181,24 @@ Result<> SwarmUpgrade::upload() const {
   return {};
 }
 
+// The file has all secrets, and stays on a machine that had none of them, so its key is not stored.
 Result<> SwarmUpgrade::back_up() const {
   const std::string dir = client::user_state_dir() + "/panal";
   std::string time = rfc3339(std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
   std::erase(time, ':');
   const std::string path = dir + "/swarm-" + time + ".backup";
-  TRY(const std::string text, fetch_backup_file(client_));
+  TRY(std::string text, fetch_backup_file(client_));
+  const std::string key = is_encrypted_backup(text) ? "" : encrypt_backup_file(text);
   TRYV(make_dirs(dir));
   TRYV(write_output_file(path, 0600, [&](int fd) { return write_all(fd, text); }));
-  print_escaped_line("Saved the swarm's state in " + path +
-                     (is_encrypted_backup(text) ? "." : ", with its secrets unencrypted."));
+  print_escaped_line("Saved the swarm's state in " + path + ", encrypted with " +
+                     (key.empty() ? "the unlock key." : "this key, which is stored nowhere:"));
+  if (key.empty()) return {};
+  print_escaped_line("    " + key);
+  print_escaped_line("Keep it until the swarm works again, because `panal swarm restore` asks for it.");
+  // The key must be out before the first restart, also if the output is a pipe.
+  if (std::fflush(stdout) != 0)
+    return fail(Code::kInternal, "nothing was changed, because the key cannot be printed");
   return {};
 }
 
