@@ -120,11 +120,10 @@ clusterTest('draining a node warns about outages and about data that stays', {},
   await page.locator('.node .head', { hasText: 'laptop-ana' }).click();
   await act(page, 'Drain');
   await dialog(page).getByText('panal volume adopt --node laptop-ana datos').waitFor();
-  assert.match(await dialog(page).innerText(), /The data of postgres in the local volume datos stays on laptop-ana\./);
+  assert.match(await dialog(page).innerText(), /postgres will stop and wait for laptop-ana, which has its data in datos\./);
   assert.doesNotMatch(await dialog(page).innerText(), /until it has moved/);
   await dialog(page).getByRole('button', { name: 'Drain' }).click();
   await page.locator('.node .head', { hasText: 'laptop-ana' }).getByText('drained').waitFor();
-  await waitUntil('postgres runs elsewhere', () => page.locator('.card.is-run', { hasText: 'postgres' }).count(), (n) => n === 1);
   await page.getByRole('button', { name: 'Activate' }).waitFor();
 });
 

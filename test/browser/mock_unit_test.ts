@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { satisfiesConstraint } from '../../ui/src/actions/constraints';
-import { localVolumesOf } from '../../ui/src/actions/local_volumes';
+import { awaitedDataOf, localVolumesOf } from '../../ui/src/actions/local_volumes';
 import type { Service, ServiceSpec } from '../../ui/src/actions/spec';
 import { assignPositions } from '../../ui/src/cluster/stable_positions';
 import { joinShellWords, splitShellWords } from '../../ui/src/form/arguments';
@@ -96,6 +96,15 @@ void test('only named local volumes keep their data on a node', () => {
   const volume = (Source: string, DriverConfig = {}) => ({ Type: 'volume', Source, VolumeOptions: { DriverConfig } });
   const Mounts = [volume('data'), volume(''), volume('adopted'), volume('moves', { Name: 'panal' }), volume('nfs', { Options: { device: ':/x' } }), { Type: 'bind', Source: '/srv' }];
   assert.deepEqual(localVolumesOf({ Name: 'db', Mode: {}, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } }, new Set(['adopted'])), ['data']);
+});
+
+void test('a single replica waits for its volumes and writable bind mounts, unless its label says otherwise', () => {
+  const bind = (Source: string, ReadOnly = false) => ({ Type: 'bind', Source, ReadOnly });
+  const Mounts = [{ Type: 'volume', Source: 'data' }, bind('/srv'), bind('/media', true), bind('/var/run/docker.sock'), bind('/')];
+  const spec = { Name: 'db', Mode: {}, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } };
+  assert.deepEqual(awaitedDataOf(spec), ['data', '/srv']);
+  assert.deepEqual(awaitedDataOf({ ...spec, Labels: { 'panal.volume-affinity': 'preferred' } }), []);
+  assert.deepEqual(awaitedDataOf(spec, new Set(['data'])), []);
 });
 
 void test('notices keep their positions', () => {

@@ -8,16 +8,18 @@ import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { satisfiesConstraint } from './constraints';
 import { type LoadedSpecs, type Action, type ActionPreview, constraintsOf, unblockedByLabels, tasksOn, desiredTasks } from './action';
-import { localVolumesOf } from './local_volumes';
+import { awaitedDataOf, localVolumesOf } from './local_volumes';
 
 const msg = defineMessages({
   drain: ['Drain {name}', 'Drenar {name}'],
   drainNone: ['The node has no running tasks and will not receive new ones.', 'El nodo no tiene tareas en ejecución y no recibirá nuevas.'],
+  drainNoMoves: ['No task will move. {name} stays in the cluster but receives no new tasks.', 'No se moverá ninguna tarea. {name} sigue en el clúster, pero no recibe tareas nuevas.'],
   drainWhat: ['{n} task will move to another node. {name} stays in the cluster but receives no new tasks.|{n} tasks will move to other nodes. {name} stays in the cluster but receives no new tasks.', '{n} tarea se moverá a otro nodo. {name} sigue en el clúster, pero no recibe tareas nuevas.|{n} tareas se moverán a otros nodos. {name} sigue en el clúster, pero no recibe tareas nuevas.'],
   drainGlobal: ['{service} is a global service, so its task on this node will stop.', '{service} es un servicio global, así que su tarea en este nodo se detendrá.'],
   drainOnly: ['{service} runs only on this node and will be unavailable until it has moved.', '{service} solo se ejecuta en este nodo y no estará disponible hasta que se haya movido.'],
   drainStuck: ['{service} will become unavailable: no other node satisfies {what}.', '{service} dejará de estar disponible: ningún otro nodo cumple {what}.'],
   dataStays: ['The data of {service} in the local volume {volume} stays on {name}. A task on another node does not get it.', 'Los datos de {service} en el volumen local {volume} se quedan en {name}. Una tarea en otro nodo no los recibe.'],
+  dataWaits: ['{service} will stop and wait for {name}, which has its data in {data}. It moves only if that is a socket or on a network file system, or if the label panal.volume-affinity allows it.', '{service} se detendrá y esperará a {name}, que tiene sus datos en {data}. Solo se mueve si eso es un socket o está en un sistema de archivos de red, o si la etiqueta panal.volume-affinity lo permite.'],
   adopt: ['To move the data too, first convert it to a cluster volume, which restarts its services, and wait for a replica:', 'Para mover también los datos, conviértelos antes en un volumen del clúster, lo que reinicia sus servicios, y espera a que haya una réplica:'],
   unchecked: ['Their volumes have not been checked yet.', 'Todavía no se han comprobado sus volúmenes.'],
   doDrain: ['Drain', 'Drenar'],
@@ -54,6 +56,14 @@ const msg = defineMessages({
   doLabels: ['Save labels', 'Guardar etiquetas'],
 });
 
+function awaitedData(cluster: Cluster, id: string, loaded: LoadedSpecs | undefined): string[] {
+  const service = cluster.service(id);
+  return service?.mode === 'replicated' && service.wanted === 1 ? awaitedDataOf(loaded?.specs?.get(id), loaded?.clusterVolumes) : [];
+}
+
+const countMoving = (cluster: Cluster, affected: readonly TaskRow[], loaded: LoadedSpecs | undefined): number =>
+  affected.filter(({ service }) => cluster.service(service)?.mode !== 'global' && !awaitedData(cluster, service, loaded).length).length;
+
 /** Warns about the services that become unavailable and the data that stays behind when the affected tasks leave the node. */
 function moveWarnings(cluster: Cluster, node: NodeRow, affected: readonly TaskRow[], loaded: LoadedSpecs | undefined): Pick<ActionPreview, 'warnings' | 'advice'> {
   const others = cluster.nodes.value.filter((item) => item.id !== node.id && isResponding(item) && (item.availability ?? 'active') === 'active');
@@ -66,6 +76,8 @@ function moveWarnings(cluster: Cluster, node: NodeRow, affected: readonly TaskRo
     const volumes = localVolumesOf(spec, loaded?.clusterVolumes);
     // A cluster volume is mounted on one node at a time, and the command cannot take a template.
     for (const volume of volumes) if (service.wanted === 1 && !volume.includes('{{')) commands.add(`panal volume adopt --node ${shellQuote(node.name)} ${shellQuote(volume)}`);
+    const awaited = awaitedData(cluster, id, loaded);
+    if (awaited.length) return [msg('dataWaits', { service: service.name, name: node.name, data: awaited.join(', ') })];
     const left = volumes.map((volume) => msg('dataStays', { service: service.name, volume, name: node.name }));
     if (desiredTasks(cluster, id).some((task) => task.node !== node.id && task.state === 'running')) return left;
     const constraints = constraintsOf(spec);
@@ -107,7 +119,8 @@ function previewLabels(cluster: Cluster, node: NodeRow, action: Action, affected
   const { labels = noLabels, labelsBefore = noLabels, loaded } = action;
   const isInvalid = validatePairs(labels, 'labels').length > 0;
   const flags = pairFlags(labels, labelsBefore, 'label', false).map(formatFlag);
-  const moves = affected.length ? msg('labelsMove', { n: affected.length }) : msg('labelsNone');
+  const n = affected.filter(({ service }) => !awaitedData(cluster, service, loaded).length).length;
+  const moves = n ? msg('labelsMove', { n }) : msg('labelsNone');
   const unblocked = unblockedByLabels(cluster, action).map((service) => msg('labelsPlace', { service: cluster.service(service)?.name }));
   return {
     title: msg('labels', { name }), effects: isInvalid ? [] : flags.length ? [moves, ...unblocked] : [msg('labelsSame')],
@@ -121,8 +134,8 @@ export function previewNodeAction(cluster: Cluster, node: NodeRow, action: Actio
   const update = 'panal node update --availability';
   switch (action.kind) {
     case 'drain': {
-      const moving = affected.filter((task) => cluster.service(task.service)?.mode !== 'global').length;
-      const effects = moving ? [msg('drainWhat', { n: moving, name }), ...(action.loaded ? [] : [msg('unchecked')])] : [msg('drainNone')];
+      const moving = countMoving(cluster, affected, action.loaded);
+      const effects = moving ? [msg('drainWhat', { n: moving, name }), ...(action.loaded ? [] : [msg('unchecked')])] : [affected.length ? msg('drainNoMoves', { name }) : msg('drainNone')];
       return {
         title: msg('drain', { name }), effects, ...moveWarnings(cluster, node, affected, action.loaded),
         command: `${update} drain ${shellQuote(name)}`, submitLabel: msg('doDrain'), isReady: true,
