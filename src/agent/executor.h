@@ -83,6 +83,8 @@ class Executor {
   virtual uint16_t exposed_port(const std::string&) { return 0; }
   // Returns the `local` volumes that have other options than the container's mounts specify.
   virtual std::vector<OutdatedTaskVolume> outdated_volumes(const std::string&) { return {}; }
+  // Returns TaskStatus::has_portable_mounts for a container that wait() is waiting for.
+  virtual bool has_portable_mounts(const std::string&) { return false; }
   // Returns the container's resource usage for autoscaling and the web UI, or nullopt if it is unknown.
   virtual std::optional<TaskUsage> usage(const std::string&) { return std::nullopt; }
   // Returns how many requests the container has served since the first call, or nullopt if that is not known

@@ -6,6 +6,7 @@
 #include "agent/health_output.h"
 #include "agent/http_ingress/node_ingress.h"
 #include "agent/task_confinement.h"
+#include "agent/task_data.h"
 #include "agent/task_readiness.h"
 #include "base/backoff.h"
 #include "base/host_port.h"
@@ -33,7 +34,8 @@ static std::unexpected<Error> agent_is_stopping() {
 
 TaskExecutor::TaskExecutor(Deps deps)
     : deps_(std::move(deps)),
-      cluster_networks_(deps_.loop, deps_.networks, deps_.interface_mtus, tables_),
+      cluster_networks_(deps_.loop, deps_.containers, deps_.networks, deps_.interface_mtus, deps_.filters,
+                        tables_),
       reachability_(deps_.loop, deps_.networks.kernel(), deps_.prober, tables_, cluster_networks_),
       attachments_({deps_.containers, cluster_networks_, tables_, call_leader, attachments_changed}),
       secrets_(deps_.secrets_dir, deps_.ids),
@@ -49,7 +51,8 @@ TaskExecutor::TaskExecutor(Deps deps)
   });
   cluster_networks_.on_endpoints_changed = [this] {
     if (ingress)
-      ingress->on_tables_changed({tables_.assignments, tables_.unreachable_nodes, tables_.outdated_networks});
+      ingress->on_tables_changed(
+          {tables_.assignments, tables_.unreachable_nodes, tables_.outdated_networks, tables_.node_id});
   };
 
   // Catch up on what happened while the daemon was down.
@@ -295,7 +298,8 @@ static Executor::Exit exit_of(const Container& container) {
     return {code, "task: the container was restarted manually", FailureCause::kRestarted};
   if (container.state.oom_killed && code != 0)
     return {code, "task: " + describe_exit_code(code) + ": out of memory", FailureCause::kOutOfMemory};
-  const bool was_stopped = container.desired_state == DesiredState::kStopped || container.state.interrupted;
+  const bool was_stopped =
+      container.state.interrupted || (container.desired_state == DesiredState::kStopped && code == 0);
   return {code, "", was_stopped ? FailureCause::kStopped : FailureCause::kNone};
 }
 
@@ -315,6 +319,9 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
   const MonoTime start_time = deps_.loop.now();
   Backoff listen_poll(kMinListenPoll, kMaxListenPoll);
   bool is_listening = false;
+  auto& volumes = deps_.containers.volumes();
+  if (co_await are_mounts_portable(volumes.shares(), volumes.all(), container.host.mounts))
+    portable_containers_.insert(container_id);
 
   while (live->exit_count == exit_count && container.state.phase != Phase::kExited && !live->removed) {
     if (interrupted_) co_return agent_is_stopping();
@@ -363,6 +370,7 @@ Task<Result<>> TaskExecutor::stop(std::string container_id) {
 }
 
 Task<Result<>> TaskExecutor::remove(std::string container_id) {
+  portable_containers_.erase(container_id);
   CO_TRY(const LivePtr live, deps_.containers.find(container_id));
   co_return co_await deps_.containers.lifecycle().remove(live, /*force=*/true, /*volumes=*/true);
 }

@@ -20,6 +20,7 @@ class TaskExecutor final : public Executor {
     Networks& networks;
     PathProber& prober;
     InterfaceMtus& interface_mtus;
+    PacketFilters& filters;
     ImagePeers& images;
     NodeDevices& devices;
     VolumePlugins& plugins;
@@ -51,6 +52,9 @@ class TaskExecutor final : public Executor {
   uint16_t exposed_port(const std::string& container_id) override;
   bool serves_ipv6(const std::string& container_id) override;
   std::vector<OutdatedTaskVolume> outdated_volumes(const std::string& container_id) override;
+  bool has_portable_mounts(const std::string& container_id) override {
+    return portable_containers_.contains(container_id);
+  }
   std::optional<TaskUsage> usage(const std::string& container_id) override {
     return meter_.usage(container_id);
   }
@@ -78,6 +82,7 @@ class TaskExecutor final : public Executor {
   TaskSecrets secrets_;
   UsageMeter meter_;
   std::map<std::string, std::shared_ptr<CancelToken>> pulls_;  // By task.
+  std::set<std::string> portable_containers_;
   bool interrupted_ = false;
   Scope scope_;
   Scope stops_;  // Containers in their stop grace period.

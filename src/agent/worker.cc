@@ -264,10 +264,14 @@ void Worker::on_health(LocalTask& local, bool healthy, int pid) {
   TaskStatus& status = local.status;
   const bool is_running = status.state == TaskState::kRunning;
   if (is_terminal(status.state)) return;
-  // A task that an earlier release has started lacks this list, although its health is unchanged.
+  // A task that an earlier release has started lacks these two, although its health is unchanged.
   std::vector<OutdatedTaskVolume> outdated = executor_.outdated_volumes(local.container_id);
-  if (is_running && status.healthy == healthy && status.outdated_volumes == outdated) return;
+  const bool is_portable = executor_.has_portable_mounts(local.container_id);
+  if (is_running && status.healthy == healthy && status.outdated_volumes == outdated &&
+      status.has_portable_mounts == is_portable)
+    return;
   status.outdated_volumes = std::move(outdated);
+  status.has_portable_mounts = is_portable;
   status.healthy = healthy;
   status.pid = pid;
   status.ports = executor_.host_ports(local.container_id);
@@ -279,6 +283,7 @@ void Worker::on_health(LocalTask& local, bool healthy, int pid) {
 
 void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   local.status.exit_code = exit ? exit->code : -1;
+  local.status.has_portable_mounts = executor_.has_portable_mounts(local.container_id);
   local.status.pid = 0;
   local.status.healthy = false;
   local.status.ports.clear();
@@ -293,7 +298,7 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   else if (!exit->error.empty())
     set_failed(local, exit->cause, exit->error);
   else if (exit->code != 0)
-    set_failed(local, FailureCause::kNone, "task: non-zero exit (" + std::to_string(exit->code) + ")");
+    set_failed(local, exit->cause, "task: non-zero exit (" + std::to_string(exit->code) + ")");
   else
     set_complete(local, exit->cause);
 }

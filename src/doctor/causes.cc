@@ -49,7 +49,7 @@ ProblemCauses find_absent_data(const Store& store, const ClusterTask& task) {
     if (const ClusterVolume* volume = store.volume_by_name(name);
         volume && is_node_down(store, volume->primary))
       causes.insert(ProblemSubject::node(volume->primary));
-  for (const std::string& name : local_volume_names(store, task)) {
+  for (const std::string& name : local_data_names(store, task)) {
     const auto location = find_local_volume(store, name, task.service_name);
     const Node* node = location ? location->node : nullptr;
     if (node && node->state == NodeState::kDown && satisfies_placement(task.spec, *node))

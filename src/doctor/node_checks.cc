@@ -12,6 +12,7 @@
 #include "model/release.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/spec/closed_ports.h"
+#include "swarm/spec/local_ports.h"
 
 namespace panal {
 
@@ -121,8 +122,8 @@ static Problem down_node(const Store& store, const Node& node) {
   const auto is_needed = [&store](const LocalVolumeUse& use) {
     return !store.indexes.services_by_name(use.service).empty();
   };
-  if (std::ranges::any_of(node.local_volumes, is_needed))
-    problem.fix += " The services that have `local` volumes there then start without that data.";
+  if (std::ranges::any_of(node.local_volumes, is_needed) || std::ranges::any_of(node.bind_mounts, is_needed))
+    problem.fix += " The services that have their data there then need a restore of that data.";
   advise_removal(store, node, problem);
   problem.remedy = Remedy::kStartNode;
   return problem;
@@ -143,16 +144,15 @@ static bool has_mesh_ports_or_routes(const Store& store) {
   return has_swarm_routes(store);
 }
 
-// A node with a battery is probably a laptop. The tunnel carries the swarm's ports to wherever it is.
-static Problem exposed_laptop(const Node& node) {
+// Nobody has asked for this node's ports to close, so its owner may miss them.
+static Problem closed_laptop(const Node& node) {
   Problem hint = problem_of_node(node, ProblemKind::kRoamingPorts);
   hint.message = fmt::format(
-      "The node {} has a battery, so it may roam, and it offers the swarm's published ports and routes to "
-      "every "
-      "network that it joins.",
+      "The node {} has a battery, so it counts as roaming, and other machines cannot reach the swarm's "
+      "published ports and routes on it.",
       hint.node);
-  hint.fix = "Close them on that node. If it stays in one place, set the label to yes instead.";
-  hint.commands = {"panal node update --label-add panal.publish=no " + node.meta.id};
+  hint.fix = "Confirm that it roams. If it stays in one place, add the label panal.publish=yes instead.";
+  hint.commands = {"panal node update --label-add panal.roaming=yes " + node.meta.id};
   hint.remedy = Remedy::kRun;
   return hint;
 }
@@ -165,10 +165,10 @@ void check_nodes(const Store& store, DoctorReport& report) {
       newest = &node;
 
   const bool uses_tunnel = store.cluster.transport.uses_tunnel();
-  const bool exposes_laptops = uses_tunnel && has_mesh_ports_or_routes(store);
+  const bool publishes = uses_tunnel && has_mesh_ports_or_routes(store);
   for (const auto& [id, node] : store.nodes) {
-    if (exposes_laptops && node.description.has_battery && !node.spec.labels.contains(kPublishLabel))
-      report.hints.push_back(exposed_laptop(node));
+    if (publishes && has_local_ports(node, uses_tunnel) && !has_roaming_label(node))
+      report.hints.push_back(closed_laptop(node));
     const Node& newest = *newest_by_name.at(display_name(node));
     if (uses_tunnel && !node.transport.error.empty() && &newest == &node)
       report.problems.push_back(node_without_tunnel(node));

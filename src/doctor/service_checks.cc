@@ -9,11 +9,13 @@
 #include "doctor/stack_advice.h"
 #include "model/cluster_state.h"
 #include "store/references.h"
+#include "swarm/scheduler/left_data_advice.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/pending_diagnosis.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/verdict/service_verdict.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 namespace {
@@ -230,7 +232,7 @@ class ServiceCheck {
         .subject = ProblemSubject::service(service_.meta.id),
         .caused_by = find_causes_of_all_slots()};
     if (const auto data = find_awaited_data(task))
-      wait_for_data(*data, problem);
+      wait_for_data(*data, task.spec, problem);
     else if (fault.reason == SlotFault::Reason::kPending)
       add_scheduling_fix(task, problem);
     else if (fault.reason == SlotFault::Reason::kNodeDown)
@@ -253,28 +255,42 @@ class ServiceCheck {
     problem.remedy = Remedy::kStartNode;
   }
 
-  // Returns the `local` volume for whose node the task waits, if that node accepts no tasks.
+  // Returns the data for which the task waits, unless its node only lacks something that the task needs.
   std::optional<VolumeLocation> find_awaited_data(const ClusterTask& task) const {
-    if (!is_task_blocked(task) || task.status.wait_reason != WaitReason::kVolume) return std::nullopt;
-    for (const std::string& volume : local_volume_names(store_, task))
-      if (auto location = find_local_volume(store_, volume, task.service_name);
-          location && location->node && !is_schedulable(*location->node) &&
-          !is_given_up(*location->node, task.spec))
-        return location;
+    if (!is_task_blocked(task) || task.status.wait_reason != WaitReason::kVolume ||
+        !cluster_volume_names(store_, task.spec).empty())
+      return std::nullopt;
+    for (const std::string& name : local_data_names(store_, task))
+      if (auto data = find_local_volume(store_, name, task.service_name);
+          data && (!data->node || data->has_rejoined || !is_schedulable(*data->node) ||
+                   !satisfies_constraints(task.spec, *data->node)))
+        return data;
     return std::nullopt;
   }
 
-  void wait_for_data(const VolumeLocation& data, Problem& problem) const {
-    const bool is_ready = data.node->state == NodeState::kReady;
-    const std::string node = display_name(*data.node);
-    wait_for_node(*data.node, problem);
-    problem.fix = fmt::format(
-        "{} the node {}, which has the volume {}. Only to start the service without that data, drain the "
-        "node.",
-        is_ready ? "Activate" : "Start", node, data.volume);
-    if (!is_ready) return;
-    problem.commands = {"panal node update --availability active " + data.node->meta.id};
-    problem.remedy = Remedy::kRun;
+  void wait_for_data(const VolumeLocation& data, const TaskSpec& spec, Problem& problem) const {
+    const std::string what = describe_local_data(data.volume);
+    problem.commands.clear();
+    problem.remedy = Remedy::kManual;
+    if (!data.node || data.has_rejoined || data.node->down_cause != DownCause::kNone) {
+      problem.fix = fmt::format(
+          "Let the machine {0} join again with the {1}, or restore it with `panal backup restore --node {0} "
+          "--to-node NEW`.",
+          data.hostname, what);
+    } else if (!satisfies_constraints(spec, *data.node)) {
+      problem.fix = fmt::format("Let the service's constraints allow the node {}, which has the {}.",
+                                data.hostname, what);
+    } else if (data.node->state != NodeState::kReady) {
+      wait_for_node(*data.node, problem);
+      problem.fix = fmt::format("Start the node {}, which has the {}.", data.hostname, what);
+    } else {
+      problem.node = data.hostname;
+      problem.fix = fmt::format("Activate the node {}, which has the {}.", data.hostname, what);
+      problem.commands = {"panal node update --availability active " + data.node->meta.id};
+      problem.remedy = Remedy::kRun;
+    }
+    problem.fix += fmt::format(" Only to start the service without that data, run `{}`.",
+                               command_to_leave_data(service_));
   }
 
   // Returns an empty string unless the task is too large for every node that satisfies its placement.

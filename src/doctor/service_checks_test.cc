@@ -1,5 +1,6 @@
 #include "doctor/service_checks.h"
 
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/policies.h"
 #include "swarm/testing/fake_cluster_test.h"
 #include "swarm/verdict/service_verdict.h"
@@ -345,6 +346,34 @@ TEST_CASE("doctor: a task that waits for its local volume needs that node") {
   const Problem problem = c.only("service-tasks");
   CHECK(problem.remedy == Remedy::kStartNode);
   CHECK(problem.fix.starts_with("Start the node " + node + ", which has the volume data."));
+}
+
+TEST_CASE("doctor: a task that waits for its bind mount names the ways out") {
+  CheckedCluster c;
+  ServiceSpec spec = c.make_spec("db", 1);
+  Mount& mount = spec.task.container.mounts.emplace_back();
+  mount.type = "bind";
+  mount.source = "/srv/db";
+  mount.target = "/data";
+  const std::string id = c.add_service(spec);
+  c.advance(1min);
+  const std::string node = c.running(id).at(0).node_id;
+  std::string expected;
+  SUBCASE("a drain") {
+    c.set_availability(node, Availability::kDrain);
+    expected = "Activate the node " + node + ", which has the bind mount /srv/db.";
+  }
+  SUBCASE("a removal") {
+    Command removal;
+    removal.remove(Kind::kNode, node);
+    keep_local_volume_records(c.store, c.store.nodes.at(node), removal);
+    c.apply(std::move(removal));
+    expected = "panal backup restore --node " + node;
+  }
+  c.advance(10min);
+  const Problem problem = c.only("service-tasks");
+  CHECK(problem.fix.contains(expected));
+  CHECK(problem.fix.contains("panal service update --label-add panal.volume-affinity=preferred db"));
 }
 
 }  // namespace panal

@@ -160,7 +160,7 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle();
+  c.settle_leaving_data();
   c.set_availability("a", Availability::kActive);
   SUBCASE("by the first task") {}
   SUBCASE("after an update") {
@@ -170,7 +170,8 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   }
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.contains("data left on a: volume data"));
-  CHECK(c.check().problems[0].commands.at(0).starts_with("panal service update --constraint-add "));
+  CHECK(c.check().problems[0].commands.at(0).starts_with(
+      "panal service update --label-add panal.volume-affinity=preferred --constraint-add "));
   CHECK(c.check().problems[0].commands.at(1).starts_with("panal service update --constraint-rm "));
   CHECK(c.check().problems[0].commands.at(2) == "panal volume dismiss data a");
   CHECK(c.check().problems[0].remedy == Remedy::kManual);
@@ -189,12 +190,12 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   c.add_service(side);
   c.settle();
   c.set_availability("a", Availability::kDrain);
-  c.settle();
+  c.settle_leaving_data();
   c.set_availability("a", Availability::kActive);
   CHECK(c.check().problems.at(0).commands.size() == 5);
   c.spec.task.placement.constraints = {"node.hostname==a"};
   c.update(db, c.spec);
-  c.settle();
+  c.settle_leaving_data();
   bool is_reported = false;
   const DoctorReport report = c.check();
   for (const Problem& problem : report.problems)
@@ -225,11 +226,11 @@ TEST_CASE("doctor: after a return to the data, the first advice is to dismiss th
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle();
+  c.settle_leaving_data();
   c.set_availability("a", Availability::kActive);
   c.spec.task.placement.constraints = {"node.hostname==a"};
   c.update(c.service().meta.id, c.spec);
-  c.settle();
+  c.settle_leaving_data();
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.starts_with("Service db uses volume data on a, without"));
   CHECK(c.check().problems[0].commands.at(0).starts_with("panal volume dismiss data "));
@@ -242,7 +243,7 @@ TEST_CASE("doctor: data that was left on a node of the same name may be in use")
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle();
+  c.settle_leaving_data();
   for (auto& [id, node] : c.store.nodes) node.description.hostname = "restored";
   const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("keep the volume"));

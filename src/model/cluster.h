@@ -91,6 +91,7 @@ struct Node {
   // The public IP addresses at which other nodes have reached this manager behind NAT, the newest first.
   std::vector<std::string> public_addresses;
   std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
+  std::vector<LocalVolumeUse> bind_mounts;    // likewise the writable bind mounts; `volume` is the path
   // Set for a few minutes if the node is down after it has announced its shutdown, or after an outage from
   // which other nodes have returned. Meanwhile, even the tasks that only prefer this node wait for it.
   bool is_in_boot_grace = false;
@@ -372,6 +373,8 @@ struct TaskStatus {
   WaitReason wait_reason = WaitReason::kNone;
   FailureCause failure_cause = FailureCause::kNone;  // `error` is its text
   std::vector<OutdatedTaskVolume> outdated_volumes = {};
+  // The node has found that none of the task's `local` volumes and bind mounts keeps data on its disks.
+  bool has_portable_mounts = false;
   bool operator==(const TaskStatus&) const = default;
 };
 
@@ -516,7 +519,7 @@ struct ClusterSettings {
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
   TransportSettings transport;
-  std::vector<LocalVolumeUse> lost_volumes;  // the `local` volumes of removed nodes, oldest first
+  std::vector<LocalVolumeUse> lost_volumes;  // of removed nodes, with bind mounts; oldest first
   IngressSettings ingress;
   // The stored objects in their older form. See store/document_form.h.
   std::map<std::string, std::string> documents;

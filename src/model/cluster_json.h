@@ -435,6 +435,7 @@ void fields(A& a, Node& n) {
   a.opt("PublicAddresses", n.public_addresses);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
   a.opt("LocalVolumes", n.local_volumes);
+  a.opt("BindMounts", n.bind_mounts);
   a.opt("Expected", n.is_in_boot_grace);
   derived_field(a, "DownCause", n.down_cause, derive_down_cause(n));
 }
@@ -479,6 +480,7 @@ void fields(A& a, TaskStatus& s) {
   a.opt("IPv6", s.ipv6);
   a.opt("ExposedPort", s.exposed_port);
   a.opt("OutdatedVolumes", s.outdated_volumes);
+  a.opt("PortableMounts", s.has_portable_mounts);
   derived_field(a, "WaitReason", s.wait_reason, derive_wait_reason(s));
   derived_field(a, "FailureCause", s.failure_cause, derive_failure_cause(s));
 }

@@ -37,7 +37,7 @@ static Node as_worker(Node node) {
 // could need. That entry would make the hostname ambiguous, and block every CA rotation.
 static bool is_replaced_by(const Store& store, const Node& manager, const Node& self) {
   return manager.description.hostname == self.description.hostname && manager.address == self.address &&
-         manager.spec.labels.empty() && manager.local_volumes.empty() &&
+         manager.spec.labels.empty() && manager.local_volumes.empty() && manager.bind_mounts.empty() &&
          store.indexes.volumes_by_node(manager.meta.id).empty();
 }
 

@@ -107,7 +107,11 @@ void append_local_volume_events(const Store& store, const Replaced& change, std:
   const Node* after = store.node(change.id);
   if (!before || !after) return;
   for (const LocalVolumeUse& use : after->local_volumes) {
-    if (use.previous_hostname.empty() || std::ranges::count(before->local_volumes, use) > 0) continue;
+    const auto is_same_move = [&use](const LocalVolumeUse& old) {
+      return old.volume == use.volume && old.service == use.service &&
+             old.previous_hostname == use.previous_hostname;
+    };
+    if (use.previous_hostname.empty() || std::ranges::any_of(before->local_volumes, is_same_move)) continue;
     EngineEvent event{.type = "volume", .id = use.volume, .scope = "swarm", .time = change.time};
     event.action = "data-left-behind";
     event.attributes = {{"name", use.volume}, {"driver", "local"}, {"service", use.service}};

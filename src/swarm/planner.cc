@@ -29,7 +29,8 @@ static bool is_same_for_scheduling(const Node& a, const Node& b) {
   return a.state == b.state && a.address == b.address && a.description == b.description &&
          a.spec.name == b.spec.name && a.spec.labels == b.spec.labels && a.spec.role == b.spec.role &&
          a.spec.availability == b.spec.availability && a.restart_grace_until == b.restart_grace_until &&
-         a.is_in_boot_grace == b.is_in_boot_grace && a.local_volumes == b.local_volumes;
+         a.is_in_boot_grace == b.is_in_boot_grace && a.local_volumes == b.local_volumes &&
+         a.bind_mounts == b.bind_mounts;
 }
 
 // Takes the old object out of the inventory, and enqueues the subjects that depended on it. That happens once

@@ -247,6 +247,7 @@ Outcome run(uint64_t seed, bool verbose, bool only_deployments) {
     scenario.judge_deployments(out.judged_steps);
   } else if (has_started) {
     scenario.alerts.set_up();
+    if (plans.chance(0.3)) scenario.workload.drain_database();
     scenario.inject_faults(plans.between(10, 40));
     const MonoTime healed = world.timeline.now;
     reason = scenario.converge();

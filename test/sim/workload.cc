@@ -13,7 +13,11 @@
 #include "swarm/control/services.h"
 #include "swarm/control/swarm_settings.h"
 #include "swarm/policy/manager_count.h"
+#include "swarm/scheduler/local_volume_records.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/local_volumes.h"
 #include "swarm/spec/policies.h"
+#include "swarm/spec/task_template.h"
 
 namespace panal::sim {
 
@@ -46,6 +50,33 @@ std::optional<Command> Workload::create_service(SimNode& manager_node) {
   control::normalize_service_spec(context, spec);
   const auto service = if_valid(control::new_service(context, std::move(spec)));
   return service ? if_valid(control::create_service(context, *service)) : std::nullopt;
+}
+
+void Workload::drain_database() {
+  SimNode* leader = world_.leader();
+  if (!leader) return;
+  ServiceSpec spec;
+  spec.name = "s" + std::to_string(++names_);
+  spec.task.container.image = "app:1";
+  spec.task.container.mounts = {random_data_mount(random_)};
+  world_.registry.pin(spec);
+  const control::Context context = control_context(*leader);
+  control::normalize_service_spec(context, spec);
+  const Service service = control::new_service(context, std::move(spec)).value();
+  submit(*leader, control::create_service(context, service).value(), "request");
+
+  const Store& store = raft_.store_checker().store();
+  const auto find_task = [&] { return find_last_writer(store, service); };
+  const auto is_recorded = [&] {
+    return find_local_volume(store, service.spec.task.container.mounts[0].source, service.spec.name);
+  };
+  if (!world_.run_until([&] { return is_recorded() && find_task() && world_.leader(); }, 30s)) return;
+  Node node = *store.node(find_task()->node_id);
+  node.spec.availability = Availability::kDrain;
+  Command drain;
+  drain.put(Kind::kNode, node, node.meta.version);
+  submit(*world_.leader(), std::move(drain), "request");
+  world_.run_for(10s);
 }
 
 ServiceSpec Workload::replacement_spec(const control::Context& context, const ServiceSpec& current) {
@@ -92,7 +123,7 @@ std::optional<Command> Workload::change_node(SimNode& manager_node) {
 }
 
 // As the API requires, a node that has left is first demoted, and removed once it is down.
-std::optional<Change> Workload::remove_departed(const Node& node) {
+Command Workload::remove_departed(const Store& store, const Node& node) {
   Command c;
   if (node.spec.role == NodeRole::kManager) {
     Node n = node;
@@ -100,8 +131,9 @@ std::optional<Change> Workload::remove_departed(const Node& node) {
     c.put(Kind::kNode, n, node.meta.version);
   } else if (node.state == NodeState::kDown) {
     c.remove(Kind::kNode, node.meta.id);
+    keep_local_volume_records(store, node, c);
   }
-  return c.empty() ? std::nullopt : std::optional(c.changes.front());
+  return c;
 }
 
 // Returns true if a majority of the voters remains, even if they do not learn that this manager has left.
@@ -157,8 +189,7 @@ std::optional<Command> Workload::change_members(SimNode& manager_node) {
   const Node& node = pick_object(store.nodes, random_);
   if (std::ranges::none_of(members,
                            [&](const SimNode* member) { return member->node_id() == node.meta.id; })) {
-    Command command;
-    if (auto change = remove_departed(node)) command.changes.push_back(std::move(*change));
+    Command command = remove_departed(store, node);
     return command.empty() ? std::nullopt : std::optional(std::move(command));
   }
   const bool is_worker = node.spec.role == NodeRole::kWorker;
@@ -303,6 +334,27 @@ bool Workload::is_stranded(const SimNode& n, const SimNode& leader) const {
   return std::ranges::none_of(leader.manager()->replica().configuration(), is_known);
 }
 
+// Whether the service would wait forever, because its data is on a node that is gone or that it must not use.
+static bool has_unreachable_data(const Store& store, const Service& service) {
+  if (volume_affinity(store, service.spec) != VolumeAffinity::kDefault) return false;
+  const auto is_unreachable = [&](const std::string& name) {
+    const auto data = find_local_volume(store, name, service.spec.name);
+    return data &&
+           (!data->node || data->has_rejoined || !satisfies_placement(service.spec.task, *data->node));
+  };
+  return std::ranges::any_of(local_data_names(store, make_sample_task(service.spec)), is_unreachable);
+}
+
+// Sets the label that the waiting tasks name as the way out.
+static void give_up_unreachable_data(const Store& store, Command& command) {
+  for (const auto& [id, stored] : store.services) {
+    if (!has_unreachable_data(store, stored)) continue;
+    Service service = stored;
+    service.spec.labels[kVolumeAffinityLabel] = "preferred";
+    command.put(Kind::kService, service, stored.meta.version);
+  }
+}
+
 bool Workload::repair() {
   SimNode* leader = world_.leader();
   if (!leader || repairing_) return false;
@@ -331,13 +383,15 @@ bool Workload::repair() {
   for (const auto& [id, node] : nodes) {
     if (std::ranges::none_of(world_.nodes, [&](const auto& n) { return n->node_id() == id; })) {
       clean = false;
-      if (auto change = remove_departed(node)) c.changes.push_back(std::move(*change));
+      // A removal also writes the swarm's settings, which a command may do only once.
+      if (c.empty()) c = remove_departed(leader->manager()->store(), node);
     } else if (node.spec.availability != Availability::kActive) {
       Node n = node;
       n.spec.availability = Availability::kActive;
       c.put(Kind::kNode, n, node.meta.version);
     }
   }
+  give_up_unreachable_data(leader->manager()->store(), c);
   if (c.empty()) return clean;
   repairing_ = true;
   submit(*leader, std::move(c), "repair");

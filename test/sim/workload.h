@@ -30,6 +30,8 @@ struct FaultPlan {
 class Workload {
  public:
   Workload(SimWorld& world, RaftChecker& raft, const FaultPlan& plan);
+  // Creates a single replica with data, and drains its node.
+  void drain_database();
   void begin();
   void stop() { running_ = false; }
   // Makes every node active again after the faults have stopped. Returns true when nothing is left to repair.
@@ -55,7 +57,7 @@ class Workload {
   bool can_remove(const SimNode& leaver) const;
   void leave(SimNode& node, size_t managers);
   bool is_stranded(const SimNode& node, const SimNode& leader) const;
-  std::optional<Change> remove_departed(const Node& node);
+  Command remove_departed(const Store& store, const Node& node);
   void submit(SimNode& manager_node, Command command, std::string label);
   Task<void> run_request(SimNode* manager_node, Command command, std::string label);
 

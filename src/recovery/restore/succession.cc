@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "model/cluster_state.h"
 #include "recovery/state/item_users.h"
 #include "swarm/control/lookup.h"
@@ -13,6 +14,7 @@
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/spec/task_template.h"
 
 namespace panal {
 
@@ -109,6 +111,25 @@ std::vector<const Service*> services_bound_to(const Store& store, const BackupNo
   return services;
 }
 
+// The restored data has its records already, so this concerns what the backup lacks, such as a cache.
+static void hand_over_unrestored_data(const Store& store, const BackupNode& former, Node& successor,
+                                      std::vector<std::string>& notes) {
+  for (const auto& [id, service] : store.services) {
+    if (volume_affinity(store, service.spec) == VolumeAffinity::kNone) continue;
+    for (const std::string& name : local_data_names(store, make_sample_task(service.spec))) {
+      const auto data = find_local_volume(store, name, service.spec.name);
+      if (!data || data->service != service.spec.name) continue;
+      const bool is_on_former = data->node && !data->has_rejoined
+                                    ? data->node->meta.id == former.id && former.id != successor.meta.id
+                                    : data->hostname == former.name;
+      if (!is_on_former) continue;
+      add_local_volume_record(store, successor, {name, service.spec.name, store.index});
+      notes.push_back(fmt::format("service {} continues on {}, but its {} was not restored",
+                                  service.spec.name, display_name(successor), describe_local_data(name)));
+    }
+  }
+}
+
 Result<Command> hand_over_placement(const control::Context& context, const BackupNode& former,
                                     const std::string& successor_id, std::vector<std::string>& notes) {
   TRY(const Node* successor, control::find_node(context.store, successor_id));
@@ -116,7 +137,10 @@ Result<Command> hand_over_placement(const control::Context& context, const Backu
   command.time = context.now;
   Node node = *successor;
   node.spec.labels.insert(former.labels.begin(), former.labels.end());
-  if (node.spec.labels != successor->spec.labels) command.put(Kind::kNode, node, node.meta.version);
+  hand_over_unrestored_data(context.store, former, node, notes);
+  if (node.spec.labels != successor->spec.labels || node.local_volumes != successor->local_volumes ||
+      node.bind_mounts != successor->bind_mounts)
+    command.put(Kind::kNode, node, node.meta.version);
 
   for (const auto& [id, service] : context.store.services) {
     ServiceSpec spec = service.spec;
@@ -177,11 +201,24 @@ Command move_slots_to(const control::Context& context, const std::vector<BackupI
   return command;
 }
 
+// Returns the service's volumes and paths whose data the item has.
+static std::vector<std::string> restored_data_names(const Store& store, const BackupItem& item,
+                                                    const Service& service) {
+  if (item.kind == BackupKind::kLocalVolume && item.options.empty()) return {item.name};
+  const auto device = item.options.find("device");
+  const std::string& source = device == item.options.end() ? item.name : device->second;
+  if (!is_bound_path(source)) return {};
+  std::vector<std::string> paths = bound_data_paths(store, make_sample_task(service.spec));
+  std::erase_if(paths,
+                [&](const std::string& path) { return !is_within(path, clean_absolute_path(source)); });
+  return paths;
+}
+
 Command record_restored_volume(const Store& store, const BackupItem& item, const std::string& node_id,
                                WallTime now) {
   Command command;
   command.time = now;
-  if (item.kind != BackupKind::kLocalVolume || !item.options.empty() || !store.node(node_id)) return command;
+  if (!store.node(node_id)) return command;
   std::map<std::string, Node> changed;
   const auto edit = [&](const std::string& id) -> Node& {
     return changed.try_emplace(id, *store.node(id)).first->second;
@@ -191,14 +228,19 @@ Command record_restored_volume(const Store& store, const BackupItem& item, const
     if (!service || !has_one_slot(*service) ||
         labelled_volume_affinity(store, service->spec) == VolumeAffinity::kNone)
       continue;
-    const auto is_owners = [&](const LocalVolumeUse& use) {
-      return use.volume == item.name && use.service == owner.service;
-    };
-    if (std::ranges::any_of(store.node(node_id)->local_volumes, is_owners)) continue;
-    for (const std::string& id : store.indexes.nodes_by_local_volume(item.name))
-      std::erase_if(edit(id).local_volumes, is_owners);
-    std::erase_if(edit(node_id).local_volumes, is_owners);
-    add_local_volume_record(store, edit(node_id), {item.name, owner.service, store.index});
+    for (const std::string& name : restored_data_names(store, item, *service)) {
+      const auto is_owners = [&](const LocalVolumeUse& use) {
+        return use.volume == name && use.service == owner.service;
+      };
+      const auto last = find_local_volume(store, name, owner.service);
+      if (last && last->service == owner.service && last->node == store.node(node_id) && !last->has_rejoined)
+        continue;
+      for (const auto& [id, node] : store.nodes)
+        if (std::ranges::any_of(node.local_volumes, is_owners) ||
+            std::ranges::any_of(node.bind_mounts, is_owners))
+          std::erase_if(records_of(edit(id), name), is_owners);
+      add_local_volume_record(store, edit(node_id), {name, owner.service, store.index});
+    }
   }
   for (const auto& [id, node] : changed) command.put(Kind::kNode, node, node.meta.version);
   return command;

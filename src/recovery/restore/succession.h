@@ -19,8 +19,8 @@ void recognize_survivors(const Store& store, const NodeInventories& inventories,
 Result<> check_can_succeed(const BackupNode& former, const Node& successor);
 // Returns the services that the former node could run, but no current one.
 std::vector<const Service*> services_bound_to(const Store& store, const BackupNode& former);
-// Gives the successor the labels, and replaces the former name and ID in the services' constraints. It adds a
-// note for each such service.
+// Gives the successor the labels, and replaces the former name and ID in the services' constraints. Services
+// that would still wait for the former node's data continue on the successor. It adds a note for each change.
 Result<Command> hand_over_placement(const control::Context& context, const BackupNode& former,
                                     const std::string& successor_id, std::vector<std::string>& notes);
 // The scheduler does not tie one of several replicas to its data. This moves the items' slots as a rebalance

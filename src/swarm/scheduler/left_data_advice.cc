@@ -44,6 +44,15 @@ static std::string update_service_command(const Service& service, const std::str
   return "panal service update" + flags + " " + shell_quote(service.spec.name);
 }
 
+static bool waits_for_data(const Store& store, const Service& service) {
+  const VolumeAffinity affinity = volume_affinity(store, service.spec);
+  return affinity == VolumeAffinity::kDefault || affinity == VolumeAffinity::kRequired;
+}
+
+std::string command_to_leave_data(const Service& service) {
+  return update_service_command(service, fmt::format(" --label-add {}=preferred", kVolumeAffinityLabel));
+}
+
 // Returns a command that pins the service to the node, and one that releases it. Once the task has run there,
 // the record keeps it on that node.
 static std::vector<std::string> move_service_commands(const Store& store, const Service& service,
@@ -54,11 +63,12 @@ static std::vector<std::string> move_service_commands(const Store& store, const 
   std::string pin =
       constraint_removal_flags(service, [&](const Constraint& own) { return !matches(own, node); });
   std::string release = " --constraint-rm " + constraint;
-  // With `required`, the task would wait for the node that it is on now.
-  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired) {
+  // The task would wait for the node that it is on now.
+  if (waits_for_data(store, service)) {
     pin += fmt::format(" --label-add {}=preferred", kVolumeAffinityLabel);
-    release += service.spec.labels.contains(kVolumeAffinityLabel)
-                   ? fmt::format(" --label-add {}=required", kVolumeAffinityLabel)
+    const auto label = service.spec.labels.find(kVolumeAffinityLabel);
+    release += label != service.spec.labels.end()
+                   ? " --label-add " + shell_quote(label->first + "=" + label->second)
                    : fmt::format(" --label-rm {}", kVolumeAffinityLabel);
   }
   std::vector<std::string> commands = {
@@ -79,8 +89,10 @@ std::vector<std::string> commands_to_return(const Store& store, const Service& s
 using VolumesByService = std::map<std::string, std::set<std::string>>;  // all by name
 
 static std::string describe_staying_data(const std::set<std::string>& volumes, const Node& node) {
-  return fmt::format("the data of {} {} stays on {}", volumes.size() == 1 ? "volume" : "volumes",
-                     join(std::vector(volumes.begin(), volumes.end()), ", "), display_name(node));
+  std::vector<std::string> parts;
+  parts.reserve(volumes.size());
+  for (const std::string& name : volumes) parts.push_back(describe_local_data(name));
+  return fmt::format("the data of {} stays on {}", join(parts, ", "), display_name(node));
 }
 
 static const Service* find_service_named(const Store& store, const std::string& name) {
@@ -90,8 +102,6 @@ static const Service* find_service_named(const Store& store, const std::string& 
 
 // Returns why the service cannot restart on another node, or an empty string.
 static std::string explain_drain_wait(const Store& store, const Service& service, const Node& node) {
-  if (volume_affinity(store, service.spec) == VolumeAffinity::kRequired)
-    return fmt::format("it has {}=required", kVolumeAffinityLabel);
   bool has_other_node = false;
   for (const auto& [id, other] : store.nodes) {
     if (&other == &node || !is_schedulable(other)) continue;
@@ -120,21 +130,29 @@ static std::string describe_drain(const Store& store, const Node& node, const Se
   if (const std::string reason = explain_drain_wait(store, service, node); !reason.empty())
     text = start + " stops and has to wait for that node, because " + reason +
            ".\n  To let it continue:" + activate;
+  else if (waits_for_data(store, service))
+    text = start + " stops and has to wait for that node.\n  To let it continue:" + activate +
+           "\n  Only to start it on another node without the data:\n    " + command_to_leave_data(service);
   else if (is_single)
     text = start + " restarts on another node without it.\n  To return to the data:" + activate + "\n    " +
            join(move_service_commands(store, service, node), "\n    ");
   else
     text = start + " restarts its tasks from there on other nodes without it.";
-  // Only a service with a single replica can use a cluster volume.
-  if (!is_single) return text;
+  // Only the volumes of a service with a single replica can become cluster volumes.
+  if (!is_single || std::ranges::any_of(volumes, is_bound_path)) return text;
 
-  text += "\n  After that, to let the data move with the service:";
+  text += "\n  To let the data move with the service, once it runs on " + display_name(node) + " again:";
   for (const std::string& volume : volumes)
     text +=
         fmt::format("\n    panal volume adopt --node {} {}", node_argument(store, node), shell_quote(volume));
   if (const std::string flags = unpin_flags(store, service, node); !flags.empty())
     text += "\n    " + update_service_command(service, flags);
   return text;
+}
+
+static bool follows_data(const Store& store, const Service& service, const std::string& data_name) {
+  return volume_affinity(store, service.spec) != VolumeAffinity::kNone &&
+         std::ranges::count(local_data_names(store, make_sample_task(service.spec)), data_name) > 0;
 }
 
 std::vector<std::string> drain_warnings(const Store& store, const Node& node) {
@@ -146,24 +164,25 @@ std::vector<std::string> drain_warnings(const Store& store, const Node& node) {
     if (!service || service->spec.mode != ServiceMode::kReplicated ||
         labelled_volume_affinity(store, service->spec) == VolumeAffinity::kNone)
       continue;
+    if (task.status.has_portable_mounts) continue;
     for (const std::string& volume : local_volume_names(store, task))
       affected[service->spec.name].insert(volume);
   }
   // A single replica that waits for the node has no task there.
-  for (const LocalVolumeUse& use : node.local_volumes)
-    if (const Service* service = find_service_named(store, use.service);
-        service && !is_job(service->spec.mode) &&
-        volume_affinity(store, service->spec) != VolumeAffinity::kNone &&
-        std::ranges::count(local_volume_names(store, make_sample_task(service->spec)), use.volume) > 0)
-      affected[use.service].insert(use.volume);
+  for (const auto* uses : {&node.local_volumes, &node.bind_mounts})
+    for (const LocalVolumeUse& use : *uses)
+      if (const Service* service = find_service_named(store, use.service);
+          service && !is_job(service->spec.mode) && follows_data(store, *service, use.volume))
+        affected[use.service].insert(use.volume);
   std::vector<std::string> warnings;
   for (const auto& [name, volumes] : affected)
     if (const Service* service = find_service_named(store, name))
       warnings.push_back(describe_drain(store, node, *service, volumes));
-  for (const LocalVolumeUse& use : node.local_volumes)
-    if (is_job_name(store, use.service) && !store.volume_by_name(use.volume))
-      warnings.push_back(describe_staying_data(std::set<std::string>{use.volume}, node) + ", where job " +
-                         use.service + " cannot reach it while the node is drained.");
+  for (const auto* uses : {&node.local_volumes, &node.bind_mounts})
+    for (const LocalVolumeUse& use : *uses)
+      if (is_job_name(store, use.service) && !store.volume_by_name(use.volume))
+        warnings.push_back(describe_staying_data(std::set<std::string>{use.volume}, node) + ", where job " +
+                           use.service + " cannot reach it while the node is drained.");
   return warnings;
 }
 
@@ -171,6 +190,7 @@ std::vector<std::string> node_removal_warnings(const Store& store, const Node& n
   VolumesByService affected;
   for (const LocalVolumeUse& use : node.local_volumes)
     if (!store.volume_by_name(use.volume)) affected[use.service].insert(use.volume);
+  for (const LocalVolumeUse& use : node.bind_mounts) affected[use.service].insert(use.volume);
   // The reports of left data end with the node.
   for (const LeftData& left : find_left_data(store))
     if (left.node_id == node.meta.id) affected[left.service].insert(left.volume);
@@ -186,7 +206,7 @@ std::vector<std::string> node_removal_warnings(const Store& store, const Node& n
     if (find_service_named(store, name))
       warnings.push_back(
           fmt::format("{}, where service {} cannot reach it any more. If you need it, keep that machine's "
-                      "disk, and copy the data with \"panal volume backup\" on that machine. {}",
+                      "disk, and copy the data on that machine (a volume with \"panal volume backup\"). {}",
                       describe_staying_data(volumes, node), name, alternative));
   return warnings;
 }

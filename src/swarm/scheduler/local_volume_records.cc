@@ -31,10 +31,14 @@ std::optional<Record> find_record(const Store& store, const std::string& volume,
   const auto rank = [&](const LocalVolumeUse& use) { return std::pair(use.service == service, use.index); };
   const auto search = [&](const std::vector<LocalVolumeUse>& uses, const Node* node) {
     for (const LocalVolumeUse& use : uses)
-      if (use.volume == volume && (!best || rank(use) > rank(*best->use))) best = Record{&use, node};
+      if (use.volume == volume && (use.service == service || !is_bound_path(volume)) &&
+          (!best || rank(use) > rank(*best->use)))
+        best = Record{&use, node};
   };
   for (const auto& id : store.indexes.nodes_by_local_volume(volume))
     search(store.node(id)->local_volumes, store.node(id));
+  if (is_bound_path(volume))
+    for (const auto& [id, node] : store.nodes) search(node.bind_mounts, &node);
   search(store.cluster.lost_volumes, nullptr);
   return best;
 }
@@ -52,8 +56,8 @@ VolumeLocation location_of(const Store& store, const Record& record) {
   // A machine that joins again gets a new node ID, but it probably still has its volumes.
   const auto rejoined = std::ranges::find_if(
       store.nodes, [&](const auto& entry) { return display_name(entry.second) == use.hostname; });
-  if (rejoined == store.nodes.end()) return {use.volume, use.hostname, use.service};
-  return {use.volume, use.hostname, use.service, &rejoined->second, /*has_rejoined=*/true};
+  const Node* node = rejoined == store.nodes.end() ? nullptr : &rejoined->second;
+  return {use.volume, use.hostname, use.service, node, /*has_rejoined=*/node != nullptr, use.index};
 }
 
 // Whether the task counts as having written to its volumes. A task that never became healthy does not.
@@ -81,8 +85,16 @@ class RecordWriter {
     if (volume_affinity(store_, service.spec) == VolumeAffinity::kNone) return;
     const ClusterTask* task = find_last_writer(store_, service);
     if (!task || !store_.node(task->node_id)) return;
-    for (const std::string& volume : local_volume_names(store_, *task))
-      update_volume(volume, service.spec.name, *task);
+    for (const std::string& name : local_data_names(store_, *task)) {
+      if (task->status.has_portable_mounts)
+        release(name, service.spec.name, *task);
+      else if (is_inherited(name, service, *task))
+        adopt(name, service, *task);
+      else if (is_bound_path(name))
+        update_bind_mount(name, service.spec.name, *task);
+      else
+        update_volume(name, service.spec.name, *task);
+    }
   }
 
   bool is_full() const { return changed_.size() >= kMaxNodesPerCommand; }
@@ -92,10 +104,56 @@ class RecordWriter {
     command.time = now;
     command.base_index = store_.index;
     for (const auto& [id, node] : changed_) command.put(Kind::kNode, node);
+    if (settings_) command.put(Kind::kCluster, *settings_, store_.cluster.meta.version);
     return command;
   }
 
  private:
+  static auto is_record_of(const std::string& name, const std::string& service) {
+    return [&](const LocalVolumeUse& use) { return use.volume == name && use.service == service; };
+  }
+
+  const LocalVolumeUse* find_on_node_of(const ClusterTask& task, const std::string& name,
+                                        const std::string& service) const {
+    const Node& node = *store_.node(task.node_id);
+    const auto& uses = is_bound_path(name) ? node.bind_mounts : node.local_volumes;
+    const auto found = std::ranges::find_if(uses, is_record_of(name, service));
+    return found == uses.end() ? nullptr : &*found;
+  }
+
+  // The data is not on the task's node, so the service is free to move.
+  void release(const std::string& name, const std::string& service, const ClusterTask& task) {
+    const auto is_record = is_record_of(name, service);
+    if (find_on_node_of(task, name, service))
+      std::erase_if(records_of(edit_node(task.node_id), name), is_record);
+    if (std::ranges::none_of(store_.cluster.lost_volumes, is_record)) return;
+    if (!settings_) settings_ = store_.cluster;
+    std::erase_if(settings_->lost_volumes, is_record);
+  }
+
+  // Whether the task's node has a record that is older than the service.
+  bool is_inherited(const std::string& name, const Service& service, const ClusterTask& task) const {
+    const LocalVolumeUse* use = find_on_node_of(task, name, service.spec.name);
+    return use && use->index < service.meta.create_index;
+  }
+
+  // Makes that data the service's own.
+  void adopt(const std::string& name, const Service& service, const ClusterTask& task) {
+    auto& uses = records_of(edit_node(task.node_id), name);
+    const auto use = std::ranges::find_if(uses, is_record_of(name, service.spec.name));
+    if (use != uses.end()) use->index = std::max(store_.index, service.meta.create_index);
+  }
+
+  void update_bind_mount(const std::string& path, const std::string& service, const ClusterTask& task) {
+    if (!should_run(task) && find_record(store_, path, service)) return;  // as for a volume
+    if (find_on_node_of(task, path, service)) return;
+    const auto is_record = is_record_of(path, service);
+    for (const auto& [id, node] : store_.nodes)
+      if (std::ranges::any_of(node.bind_mounts, is_record))
+        std::erase_if(edit_node(id).bind_mounts, is_record);
+    add_local_volume_record(store_, edit_node(task.node_id), {path, service, store_.index});
+  }
+
   // Records that the service's data in the volume is on the task's node. The new record replaces the
   // service's previous one, and those of jobs and removed services.
   void update_volume(const std::string& volume, const std::string& service, const ClusterTask& task) {
@@ -166,6 +224,7 @@ class RecordWriter {
   const Store& store_;
   const std::optional<ReportedVolumes>& reports_;
   std::map<std::string, Node> changed_;
+  std::optional<ClusterSettings> settings_;  // if changed
 };
 
 }  // namespace
@@ -177,9 +236,11 @@ std::optional<VolumeLocation> find_local_volume(const Store& store, const std::s
   return location_of(store, *record);
 }
 
-bool is_given_up(const Node& node, const TaskSpec& spec) {
-  return node.spec.availability == Availability::kDrain || node.down_cause != DownCause::kNone ||
-         !satisfies_constraints(spec, node);
+const Node* find_rejoined_node(const Store& store, const Node& former) {
+  if (former.down_cause == DownCause::kNone) return nullptr;
+  for (const auto& [id, node] : store.nodes)
+    if (node.down_cause == DownCause::kNone && display_name(node) == display_name(former)) return &node;
+  return nullptr;
 }
 
 bool is_job_name(const Store& store, const std::string& service_name) {
@@ -302,7 +363,8 @@ Command forget_left_data(const Store& store, const std::string& volume, const st
 }
 
 std::string describe_left_data(const std::string& hostname, const std::string& volume) {
-  return "data left on " + hostname + ": volume " + volume + " is empty or outdated on this node";
+  return "data left on " + hostname + ": " + describe_local_data(volume) +
+         " is empty or outdated on this node";
 }
 
 std::string describe_other_copy(const std::string& hostname, const std::string& volume) {
@@ -323,8 +385,12 @@ Command record_local_volumes(const Store& store, const std::set<std::string>& se
   return writer.command(now);
 }
 
+std::vector<LocalVolumeUse>& records_of(Node& node, const std::string& data_name) {
+  return is_bound_path(data_name) ? node.bind_mounts : node.local_volumes;
+}
+
 void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use) {
-  std::vector<LocalVolumeUse>& uses = node.local_volumes;  // in the order of their creation
+  std::vector<LocalVolumeUse>& uses = records_of(node, use.volume);  // in the order of their creation
   uses.push_back(std::move(use));
   const auto is_unused = [&store](const LocalVolumeUse& other) { return is_unused_record(store, other); };
   for (auto count = static_cast<size_t>(std::ranges::count_if(uses, is_unused)); count > kMaxUnusedRecords;
@@ -333,16 +399,23 @@ void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use)
 }
 
 void keep_local_volume_records(const Store& store, const Node& removed, Command& command) {
-  if (removed.local_volumes.empty()) return;
+  if (removed.local_volumes.empty() && removed.bind_mounts.empty()) return;
   ClusterSettings settings = store.cluster;
   auto& lost = settings.lost_volumes;
-  // The older records are trimmed before the node's own are added, so that those all stay, however many it
-  // has.
-  if (lost.size() > kMaxUnusedRecords) lost.erase(lost.begin(), lost.end() - kMaxUnusedRecords);
-  for (LocalVolumeUse use : removed.local_volumes) {
-    use.hostname = display_name(removed);
-    lost.push_back(std::move(use));
-  }
+  // Only the records of removed services expire, because a service waits for the node of its own.
+  const auto is_unused = [&store](const LocalVolumeUse& use) { return is_unused_record(store, use); };
+  for (auto count = static_cast<size_t>(std::ranges::count_if(lost, is_unused)); count > kMaxUnusedRecords;
+       --count)
+    lost.erase(std::ranges::find_if(lost, is_unused));
+  for (const auto* uses : {&removed.local_volumes, &removed.bind_mounts})
+    for (LocalVolumeUse use : *uses) {
+      // An earlier removal may have left a record of the same data.
+      std::erase_if(lost, [&use](const LocalVolumeUse& other) {
+        return other.volume == use.volume && other.service == use.service;
+      });
+      use.hostname = display_name(removed);
+      lost.push_back(std::move(use));
+    }
   command.put(Kind::kCluster, std::move(settings), store.cluster.meta.version);
 }
 

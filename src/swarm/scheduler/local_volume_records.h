@@ -1,14 +1,14 @@
-// Maintains and reads the records of which node last used each `local` volume (model/local_volume_use.h).
-// The records follow from the tasks that have run, so they also cover services that an older release created.
-// The scheduler adds one for data that was there before the service. They outlive both the service and the
-// node. Nothing here does I/O.
+// Maintains and reads the records of which node last used each `local` volume and each writable bind mount
+// (model/local_volume_use.h). They follow from the tasks that have run, so they also cover services that an
+// older release created. The scheduler adds one for data that was there before the service. They outlive both
+// the service and the node. Nothing here does I/O.
 #pragma once
 #include "store/store.h"
 #include "swarm/plan/draft.h"
 
 namespace panal {
 
-// The node that has the data of a `local` volume.
+// The node that has the data of a `local` volume, or of a bind mount. `volume` is then its path.
 struct VolumeLocation {
   std::string volume, hostname;
   std::string service;         // the name of the service that used the volume there
@@ -19,15 +19,17 @@ struct VolumeLocation {
   uint64_t record_index = 0;
   std::vector<std::string> left_on = {};  // the IDs of the nodes that are known to have another copy
   bool is_borrowed = false;               // The task only follows another service that uses the volume there.
+  bool is_own = false;                    // The data is known to be that of the task's service.
 };
 
 // Returns where the service last used the volume. If it never did, returns where any service last used it.
+// That does not apply to a path, which means different data on each node.
 std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
                                                 const std::string& service_name);
 
-// Whether a person has decided that such a task leaves the node, and with it any data there: the node is
-// drained, has left the swarm, was replaced by a restore, or does not satisfy the constraints.
-bool is_given_up(const Node& node, const TaskSpec& spec);
+// Returns the node that has joined in place of one that has left the swarm or was a manager before a restore,
+// or null.
+const Node* find_rejoined_node(const Store& store, const Node& former);
 
 // Whether the service of that name is a job. A job works on the data of other services, so its record only
 // stands in until one of them has its own.
@@ -79,6 +81,9 @@ Command record_local_volumes(const Store& store, const std::set<std::string>& se
 
 // Adds a record to the node, and drops the oldest ones of removed services if it has too many.
 void add_local_volume_record(const Store& store, Node& node, LocalVolumeUse use);
+
+// Returns the node's list that has the records of this volume or path.
+std::vector<LocalVolumeUse>& records_of(Node& node, const std::string& data_name);
 
 // Adds the write that keeps the node's records to a command that removes the node.
 void keep_local_volume_records(const Store& store, const Node& removed, Command& command);

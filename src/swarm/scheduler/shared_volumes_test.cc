@@ -70,6 +70,8 @@ TEST_CASE("shared volumes: the services start on one node, and leave it together
   c.is_image_prefetched = [](const ClusterTask&) { return true; };
   c.set_availability(*c.used_nodes().begin(), Availability::kDrain);
   c.advance(1min);
+  CHECK(c.running("").empty());
+  c.settle_leaving_data();
   CHECK(c.used_nodes().size() == 1);
 }
 

@@ -66,28 +66,6 @@ static const ClusterTask* find_last_writer_by_name(const Store& store, const std
   return ids.empty() ? nullptr : find_last_writer(store, *store.service(*ids.begin()));
 }
 
-// Whether the task may keep data in the mount. The excluded directories have sockets, devices and settings.
-static bool is_writable_bind_mount(const Mount& mount) {
-  static constexpr std::string_view kSystemPaths[] = {"/dev/", "/etc/", "/proc/",
-                                                      "/run/", "/sys/", "/var/run/"};
-  const auto contains_source = [&](std::string_view path) { return (mount.source + "/").starts_with(path); };
-  return mount.type == "bind" && !mount.read_only && std::ranges::none_of(kSystemPaths, contains_source);
-}
-
-// Returns where an earlier task of the service could write to one of this task's bind mounts, unless
-// the tasks since then have all failed to start, as they do if the directory is gone.
-static std::optional<VolumeLocation> find_bind_mount_data(const Store& store, const Service& service,
-                                                          const ClusterTask& task) {
-  for (const Mount& mount : task.spec.container.mounts) {
-    const ClusterTask* last = is_writable_bind_mount(mount) ? find_last_writer(store, service) : nullptr;
-    const bool is_recent = last && task.failures <= last->failures + kFailuresToAvoidNode;
-    const Node* node = is_recent ? store.node(last->node_id) : nullptr;
-    if (node && std::ranges::count(last->spec.container.mounts, mount.source, &Mount::source) > 0)
-      return VolumeLocation{mount.source, display_name(*node), service.spec.name, node};
-  }
-  return std::nullopt;
-}
-
 // Returns where another single replica is starting with the volume. It has no record until it is healthy.
 static std::optional<VolumeLocation> find_starting_sharer(const Draft& draft, const ClusterTask& task,
                                                           const std::string& volume) {
@@ -105,8 +83,12 @@ static std::optional<VolumeLocation> locate_volume(const Draft& draft, const Clu
                                                    const std::string& volume) {
   const Store& store = draft.base;
   auto location = find_local_volume(store, volume, task.service_name);
-  if (!location) location = find_starting_sharer(draft, task, volume);
+  if (!location && !is_bound_path(volume)) location = find_starting_sharer(draft, task, volume);
   if (!location || is_separate_volume(store, *location, task)) return std::nullopt;
+  if (const Node* rejoined = location->node ? find_rejoined_node(store, *location->node) : nullptr) {
+    location->node = rejoined;
+    location->has_rejoined = true;
+  }
   location->is_borrowed =
       location->service != task.service_name && !store.indexes.services_by_name(location->service).empty();
   return location;
@@ -140,10 +122,13 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     } else {
       needs_reports_ |= is_first_use && location->node &&
                         !draft.reported_volumes->nodes_with_data(volume).contains(location->node->meta.id);
+      location->is_own = is_own_data(*location, *service);
       location->service = service->spec.name;
       locations_.push_back(std::move(*location));
     }
   }
+  add_bind_mount_locations(*service);
+  std::ranges::stable_partition(locations_, &VolumeLocation::is_own);
   if (!unrecorded.empty()) add_found_locations(std::move(unrecorded), service->spec.name);
   for (size_t i = 0; i < locations_.size(); ++i) {
     VolumeLocation& location = locations_[i];
@@ -152,18 +137,31 @@ LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask
     if (first_uses.contains(location.volume))
       add_other_copies(location, i + found_count_ >= locations_.size());
   }
-  // The directory may be on shared storage, so its node is only preferred, and leaving it causes no warning.
-  if (auto location = locations_.empty() ? find_bind_mount_data(draft.base, *service, task) : std::nullopt) {
-    locations_.push_back(std::move(*location));
-    affinity_ = VolumeAffinity::kPreferred;
-    follows_bind_mount_ = true;
-  }
+}
+
+void LocalVolumePlacement::add_bind_mount_locations(const Service& service) {
+  for (const std::string& path : bound_data_paths(draft_.base, task_))
+    if (auto location = locate_volume(draft_, task_, path)) {
+      location->is_own = is_own_data(*location, service);
+      locations_.push_back(std::move(*location));
+    }
+}
+
+// A job works on the data of other services. The data of an earlier service with the same name counts while
+// its node reports it, because the record also outlives the volume.
+bool LocalVolumePlacement::is_own_data(const VolumeLocation& location, const Service& service) const {
+  if (is_job(service.spec.mode) || location.service != service.spec.name || location.record_index == 0)
+    return false;
+  if (location.record_index >= service.meta.create_index) return true;
+  return location.node && draft_.reported_volumes &&
+         draft_.reported_volumes->nodes_with_data(location.volume).contains(location.node->meta.id);
 }
 
 // Whether the recorded node is known to have no data. A report may lag behind a task that still runs there.
 bool LocalVolumePlacement::is_reported_empty(const VolumeLocation& location) const {
   const auto& reports = draft_.reported_volumes;
   if (!reports || !location.node || location.node->state != NodeState::kReady) return false;
+  if (is_bound_path(location.volume)) return false;  // Nodes report only their volumes.
   const std::string& id = location.node->meta.id;
   if (!reports->has_reported(id) || reports->nodes_with_data(location.volume).contains(id)) return false;
   const ClusterTask* writer = find_last_writer_by_name(draft_.base, location.service);
@@ -203,6 +201,8 @@ std::vector<VolumeLocation> LocalVolumePlacement::unrecorded_locations() const {
     const auto copies = other_copies_.find(locations_[i].volume);
     if (copies == other_copies_.end() && i + found_count_ < locations_.size()) continue;
     result.push_back(locations_[i]);
+    // Data that the task cannot reach keeps its age, so that it does not become the service's own.
+    if (is_eligible(locations_[i])) result.back().record_index = draft_.base.index;
     if (copies == other_copies_.end()) continue;
     for (const Node* node : copies->second) result.back().left_on.push_back(node->meta.id);
   }
@@ -252,10 +252,18 @@ Duration LocalVolumePlacement::report_timeout() const {
   return std::ranges::any_of(draft_.base.nodes, is_expected) ? kFirstVolumeReportTimeout : kVolumeReportDelay;
 }
 
+// A node that has joined again shares only its hostname with the former one, and may have been reinstalled. A
+// task whose bind mount is missing fails to start, so a path needs no report.
+bool LocalVolumePlacement::may_have_lost_data(const VolumeLocation& location) const {
+  if (!location.has_rejoined) return false;
+  if (affinity_ != VolumeAffinity::kDefault) return affinity_ == VolumeAffinity::kRequired;
+  const auto& reports = draft_.reported_volumes;
+  return location.is_own && reports && !is_bound_path(location.volume) &&
+         !reports->nodes_with_data(location.volume).contains(location.node->meta.id);
+}
+
 bool LocalVolumePlacement::is_eligible(const VolumeLocation& location) const {
-  // A node that has joined again shares only its hostname with the removed one, so it may lack the data.
-  if (location.has_rejoined && affinity_ == VolumeAffinity::kRequired) return false;
-  return location.node && !failed_filter_(*location.node);
+  return location.node && !may_have_lost_data(location) && !failed_filter_(*location.node);
 }
 
 const Node* LocalVolumePlacement::preferred_node() const {
@@ -291,7 +299,11 @@ bool LocalVolumePlacement::is_about_to_have_room(const Node& node) const {
 
 bool LocalVolumePlacement::is_binding(const VolumeLocation& location) const {
   if (affinity_ != VolumeAffinity::kDefault) return affinity_ == VolumeAffinity::kRequired;
-  if (!location.node || is_given_up(*location.node, task_.spec)) return false;
+  if (location.is_own) return true;
+  // Only the name connects other data to the task. It counts while it exists on a node that the task may use.
+  if (!location.node || location.node->down_cause != DownCause::kNone ||
+      !satisfies_constraints(task_.spec, *location.node) || is_reported_empty(location))
+    return false;
   // Two services that do not fit on one node would wait for each other forever.
   return !location.is_borrowed || !is_schedulable(*location.node);
 }
@@ -327,19 +339,22 @@ Wait LocalVolumePlacement::explain_wait(const VolumeLocation& location) const {
     obstacle = "was removed from the swarm";
   } else if (location.has_rejoined && affinity_ == VolumeAffinity::kRequired) {
     obstacle = "joined the swarm again as a new node: if it kept its volumes, set the affinity to preferred";
+  } else if (may_have_lost_data(location)) {
+    obstacle = "joined the swarm again as a new node, and does not report that data";
   } else if (const auto filter = failed_filter_(*location.node)) {
     obstacle = singular(describe_failure(draft_, *filter, task_, *location.node));
     if (*filter == SchedulingFilter::kDevicesInUse) wait.reason = WaitReason::kDevice;
   } else {
     // An eligible location is awaited only if the task's first volume is on another node.
-    obstacle = "does not have volume " + locations_.front().volume;
+    obstacle = "does not have " + describe_local_data(locations_.front().volume);
   }
-  wait.message =
-      fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, obstacle);
+  wait.message = fmt::format("waiting for {}, which has {} but {}", location.hostname,
+                             describe_local_data(location.volume), obstacle);
   if (affinity_ == VolumeAffinity::kRequired)
     wait.message += fmt::format(" ({}=required)", kVolumeAffinityLabel);
-  else if (is_binding(location) && !is_schedulable(*location.node))
-    wait.message += " (to start without the data, drain that node)";
+  else if (is_binding(location))
+    wait.message +=
+        fmt::format(" (to start without the data, set the label {}=preferred)", kVolumeAffinityLabel);
   return wait;
 }
 
@@ -358,7 +373,6 @@ std::string LocalVolumePlacement::unreported_nodes_warning(const Node& chosen) c
 }
 
 std::string LocalVolumePlacement::warning_on(const Node& node) const {
-  if (follows_bind_mount_) return {};
   std::vector<std::string> warnings;
   for (const VolumeLocation& location : locations_) {
     const auto entry = other_copies_.find(location.volume);
@@ -371,9 +385,8 @@ std::string LocalVolumePlacement::warning_on(const Node& node) const {
     if (location.node != &node)
       warnings.push_back(describe(location.hostname, location.volume));
     else if (location.has_rejoined)
-      warnings.push_back(
-          fmt::format("{} joined the swarm again: volume {} is empty if the machine was reinstalled",
-                      location.hostname, location.volume));
+      warnings.push_back(fmt::format("{} joined the swarm again: {} is empty if the machine was reinstalled",
+                                     location.hostname, describe_local_data(location.volume)));
   }
   if (std::string text = unreported_nodes_warning(node); !text.empty()) warnings.push_back(std::move(text));
   return join(warnings, "; ");
@@ -407,9 +420,11 @@ void FoundVolumeRecorder::record(Draft& draft, const LocalVolumePlacement& volum
       return use.volume == found.volume &&
              (use.service == found.service || store.indexes.services_by_name(use.service).empty());
     });
-    add_local_volume_record(
-        store, owner,
-        {.volume = found.volume, .service = found.service, .index = store.index, .left_on = found.left_on});
+    add_local_volume_record(store, owner,
+                            {.volume = found.volume,
+                             .service = found.service,
+                             .index = found.record_index,
+                             .left_on = found.left_on});
     draft.put(owner);
   }
 }

@@ -1,6 +1,6 @@
-// Decides how the `local` volumes of a task affect its placement: which node it prefers, whether it waits for
-// that node, and what the user is told if it starts without its data. It does no I/O.
-// By default, it starts without its data only if a person has given up the node that has it.
+// Decides how the `local` volumes and writable bind mounts of a task affect its placement: which node it
+// prefers, whether it waits for that node, and what the user is told if it starts without its data. It does
+// no I/O. Only a label lets a task start without its service's own data.
 //
 // A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
 // that node for the task. It comes from a record, or else it is "found": a node reports data under the
@@ -45,11 +45,14 @@ class LocalVolumePlacement {
   std::string warning_on(const Node& node) const;
 
  private:
+  void add_bind_mount_locations(const Service& service);
+  bool is_own_data(const VolumeLocation& location, const Service& service) const;
   void add_found_locations(std::vector<std::string> volumes, const std::string& service_name);
   void add_other_copies(const VolumeLocation& location, bool is_found);
   std::string unreported_nodes_warning(const Node& chosen) const;
   std::vector<const Node*> nodes_with_foreign_data(const std::string& volume) const;
   bool is_reported_empty(const VolumeLocation& location) const;
+  bool may_have_lost_data(const VolumeLocation& location) const;
   bool is_eligible(const VolumeLocation& location) const;
   bool is_returning(const Node& node) const;
   bool is_about_to_have_room(const Node& node) const;
@@ -59,13 +62,12 @@ class LocalVolumePlacement {
   Filter failed_filter_;
   VolumeAffinity affinity_ = VolumeAffinity::kNone;
   std::vector<VolumeLocation>
-      locations_;  // the recorded ones in the order of the mounts, then the found ones
+      locations_;  // the service's own, the other recorded ones, and then the found ones
   size_t found_count_ = 0;
   std::vector<std::string> unlocated_volumes_;  // neither recorded nor found
   std::vector<VolumeLocation> empty_locations_;
   std::map<std::string, std::vector<const Node*>> other_copies_;  // by volume; only those not yet on record
-  bool needs_reports_ = false;       // A report may still change the location of a volume.
-  bool follows_bind_mount_ = false;  // The only location is that of a bind mount.
+  bool needs_reports_ = false;  // A report may still change the location of a volume.
 };
 
 // Whether the task stays pending until the nodes have reported their volumes. If so, this schedules another

@@ -62,6 +62,10 @@ struct Fixture : test::Cluster {
   }
 };
 
+void bind_directory(ServiceSpec& spec) {
+  spec.task.container.mounts[0].type = "bind";
+  spec.task.container.mounts[0].source = "/srv/data";
+}
 void require_node(ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "required"; }
 void prefer_node(ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "preferred"; }
 
@@ -120,7 +124,7 @@ TEST_CASE(
     "volume affinity: a task that has to leave its data gets a warning, and then stays on its new node") {
   Fixture f;
   f.set_availability("a", Availability::kDrain);
-  f.settle();
+  f.settle_leaving_data();
   const std::string node = f.node_of(f.id);
   CHECK(f.warning() == "data left on a: volume data is empty or outdated on this node");
   CHECK(f.store.nodes.at("a").local_volumes.empty());
@@ -141,43 +145,56 @@ TEST_CASE("volume affinity: each node with earlier data stays on record") {
   };
   f.set_availability("c", Availability::kPause);
   f.set_availability("a", Availability::kDrain);
-  f.settle();
+  f.settle_leaving_data();
   f.set_availability("c", Availability::kActive);
   f.set_availability("b", Availability::kDrain);
-  f.settle();
+  f.settle_leaving_data();
   CHECK(left() == "ab");
   f.set_availability("a", Availability::kActive);
   f.set_availability("c", Availability::kDrain);
-  f.settle();
+  f.settle_leaving_data();
   CHECK(left() == "bc");
   f.remove_node("b");
   CHECK(left() == "c");
 }
 
-TEST_CASE("volume affinity: a task stays with a writable bind mount, and leaves it without a warning") {
-  const auto bind = [](const char* source, bool is_read_only) {
-    return [=](ServiceSpec& spec) {
-      spec.task.container.mounts[0].type = "bind";
-      spec.task.container.mounts[0].source = source;
-      spec.task.container.mounts[0].read_only = is_read_only;
-    };
+TEST_CASE("volume affinity: only a writable mount outside the system's directories is data") {
+  const auto path_of = [](const char* source, bool is_read_only = false) {
+    Mount mount;
+    mount.type = "bind";
+    mount.source = source;
+    mount.read_only = is_read_only;
+    return bound_data_path(mount);
   };
-  for (const auto& adjust : {bind("/srv/data", true), bind("/var/run/docker.sock", false)}) {
-    Fixture other(adjust);
-    other.replace_task();
-    CHECK(other.node_of(other.id) == "b");
+  CHECK(path_of("/srv//data/") == "/srv/data");
+  CHECK(path_of("/running") == "/running");
+  CHECK(path_of("/srv/data", true).empty());
+  for (const char* path : {"/var/run/docker.sock", "/dev/ttyUSB0", "/etc/localtime", "/"})
+    CHECK(path_of(path).empty());
+  Mount volume = volume_mount("data");
+  volume.driver_options = {{"type", "none"}, {"o", "rw,bind"}, {"device", "/srv/data"}};
+  CHECK(bound_data_path(volume) == "/srv/data");
+}
+
+TEST_CASE("volume affinity: a task leaves mounts that its node has found to be portable") {
+  for (const bool is_bind : {true, false}) {
+    Fixture f([is_bind](ServiceSpec& spec) {
+      if (is_bind) bind_directory(spec);
+    });
+    ClusterTask task = f.running(f.id).at(0);
+    task.status.has_portable_mounts = true;
+    f.put(Kind::kTask, task);
+    f.settle();
+    CHECK(drain_warnings(f.store, f.store.nodes.at("a")).empty());
+    f.set_availability("a", Availability::kDrain);
+    f.settle();
+    CHECK(f.running(f.id).at(0).node_id != "a");
+    CHECK(f.warning().empty());
   }
-  Fixture f(bind("/srv/data", false));
-  f.replace_task();
-  CHECK(f.node_of(f.id) == "a");
-  f.set_availability("a", Availability::kDrain);
-  f.settle();
-  CHECK(f.node_of(f.id) != "a");
-  CHECK(f.warning().empty());
 }
 
 TEST_CASE("volume affinity: a task that never runs on its empty volume returns to its data") {
-  Fixture f;
+  Fixture f(prefer_node);
   f.should_fail = [&](const ClusterTask& task) { return task.service_id == f.id && task.node_id != "a"; };
   f.set_availability("a", Availability::kDrain);
   f.advance(1min);
@@ -213,7 +230,7 @@ TEST_CASE("volume affinity: the record outlives the node") {
   f.settle();
   CHECK(f.pending_error().starts_with("waiting for a, which has volume data but was removed from the swarm"));
   SUBCASE("the user gives up the data") {
-    f.spec.labels.clear();
+    prefer_node(f.spec);
     f.update(f.id, f.spec);
     f.settle();
     CHECK(f.warning().starts_with("data left on a"));
@@ -235,54 +252,55 @@ TEST_CASE("volume affinity: the record outlives the node") {
   }
 }
 
-TEST_CASE("volume affinity: a task waits for its data until a person gives up the node") {
+TEST_CASE("volume affinity: a task waits for its data until its label says otherwise") {
+  using Event = void (*)(Fixture&);
+  const std::map<std::string, Event> events = {
+      {"is down", [](Fixture& f) { f.set_state("a", NodeState::kDown); }},
+      {"is drained", [](Fixture& f) { f.set_availability("a", Availability::kDrain); }},
+      {"was removed from the swarm", [](Fixture& f) { f.remove_node("a"); }},
+      {"", [](Fixture& f) { f.edit_node("a", [](Node& node) { node.spec.labels["zone"] = "x"; }); }}};
+  for (const std::string data : {"volume data", "bind mount /srv/data"})
+    for (const auto& [obstacle, happen] : events) {
+      Fixture f([&data](ServiceSpec& spec) {
+        if (data != "volume data") bind_directory(spec);
+        spec.task.placement.constraints = {"node.labels.zone!=x"};
+      });
+      f.set_history_limit(0);
+      happen(f);
+      f.advance(1h);
+      CHECK(f.pending_error().starts_with("waiting for a, which has " + data + " but " + obstacle));
+      CHECK(f.pending_error().ends_with("set the label panal.volume-affinity=preferred)"));
+      prefer_node(f.spec);
+      f.update(f.id, f.spec);
+      f.settle();
+      CHECK(f.warning() == "data left on a: " + data + " is empty or outdated on this node");
+    }
+}
+
+TEST_CASE("volume affinity: a waiting task returns to its data") {
   Fixture f;
-  f.set_state("a", NodeState::kDown);
+  f.set_availability("a", Availability::kDrain);
   f.advance(24h);
-  CHECK(f.pending_error() ==
-        "waiting for a, which has volume data but is down (to start without the data, drain that node)");
-  CHECK(drain_warnings(f.store, f.store.nodes.at("a")).at(0).contains("restarts on another node without it"));
-  SUBCASE("the node returns") {
-    f.replace_task();
-    f.set_state("a", NodeState::kReady);
-    f.settle();
-    CHECK(f.node_of(f.id) == "a");
-    CHECK(f.warning().empty());
-    CHECK(describe_missing_data(f.store, *f.store.service(f.id)).empty());
-    return;
-  }
-  SUBCASE("a drain") { f.set_availability("a", Availability::kDrain); }
-  SUBCASE("a removal") { f.remove_node("a"); }
-  SUBCASE("it has left") {
-    f.edit_node("a", [](Node& node) {
-      node.message = "left the swarm";
-      node.down_cause = DownCause::kLeftSwarm;
-    });
-  }
-  SUBCASE("a constraint") {
-    f.spec.task.placement.constraints = {"node.hostname!=a"};
-    f.update(f.id, f.spec);
-  }
-  SUBCASE("the label") {
-    prefer_node(f.spec);
-    f.update(f.id, f.spec);
-  }
+  f.replace_task();
+  f.set_availability("a", Availability::kActive);
   f.settle();
-  CHECK(f.warning().starts_with("data left on a"));
-  CHECK(describe_missing_data(f.store, *f.store.service(f.id)) ==
-        "it runs without the data of volume data, which is on a");
+  CHECK(f.node_of(f.id) == "a");
+  CHECK(f.warning().empty());
+  CHECK(describe_missing_data(f.store, *f.store.service(f.id)).empty());
 }
 
 TEST_CASE("volume affinity: data is no longer missing once it is dismissed or used again") {
   Fixture f;
   f.set_availability("a", Availability::kDrain);
-  f.settle();
+  f.settle_leaving_data();
   f.set_availability("a", Availability::kActive);
   f.replace_task();
-  CHECK(!describe_missing_data(f.store, *f.store.service(f.id)).empty());
+  CHECK(describe_missing_data(f.store, *f.store.service(f.id)) ==
+        "it runs without the data of volume data, which is on a");
   SUBCASE("dismissed") { f.apply(forget_left_data(f.store, "data", "a", f.now)); }
   SUBCASE("used again") {
     f.spec.task.placement.constraints = {"node.hostname==a"};
+    prefer_node(f.spec);
     f.replace_task();
   }
   CHECK(describe_missing_data(f.store, *f.store.service(f.id)).empty());
@@ -296,6 +314,7 @@ TEST_CASE("volume affinity: an update that cannot run beside the data keeps the 
     f.edit_node("a", [](Node& node) { node.description.memory_bytes = 1LL << 30; });
     f.spec.task.reservations.memory_bytes = 2LL << 30;
   }
+  SUBCASE("a constraint excludes the node") { f.spec.task.placement.constraints = {"node.hostname!=a"}; }
   SUBCASE("with start-first") {
     f.set_availability("a", Availability::kPause);
     f.spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
@@ -336,7 +355,7 @@ TEST_CASE("volume affinity: a task that prefers its node waits if that is expect
   }
   SUBCASE("the user drains it") {
     f.set_availability("a", Availability::kDrain);
-    f.settle();
+    f.settle_leaving_data();
     CHECK(f.warning().starts_with("data left on a"));
   }
 }
@@ -366,7 +385,7 @@ TEST_CASE("volume affinity: the records of an older release's services come from
     f.settle();
     CHECK(f.pending_error().starts_with("waiting for a"));
     f.set_availability("a", Availability::kDrain);
-    f.settle();
+    f.settle_leaving_data();
     CHECK(f.warning().starts_with("data left on a"));
   }
   CHECK(find_local_volume(f.store, "data", "db").value().hostname == f.node_of(f.id));
@@ -420,14 +439,16 @@ TEST_CASE("volume affinity: the label is validated") {
 TEST_CASE("volume affinity: a drain and a removal name the data that stays") {
   Fixture f;
   const auto warning = [&f] { return drain_warnings(f.store, f.store.nodes.at("a")).at(0); };
-  CHECK(warning().starts_with("the data of volume data stays on a, and service db restarts on another node"));
+  CHECK(warning().starts_with("the data of volume data stays on a, and service db stops and has to wait"));
+  CHECK(warning().contains("panal node update --availability active a\n"));
+  CHECK(warning().contains("panal service update --label-add panal.volume-affinity=preferred db\n"));
   CHECK(warning().ends_with("panal volume adopt --node a data"));
-  CHECK(warning().contains("panal service update --constraint-rm "));
   CHECK(drain_warnings(f.store, f.store.nodes.at("b")).empty());
   CHECK(node_removal_warnings(f.store, f.store.nodes.at("a")).size() == 1);
-  require_node(f.spec);
+  prefer_node(f.spec);
   f.update(f.id, f.spec);
-  CHECK(warning().contains("has to wait"));
+  CHECK(warning().contains("restarts on another node without it"));
+  CHECK(warning().contains("panal service update --constraint-rm "));
   f.spec.labels.clear();
   f.spec.task.placement.constraints = {"node.hostname==a"};
   f.update(f.id, f.spec);

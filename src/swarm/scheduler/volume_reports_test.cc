@@ -128,13 +128,54 @@ TEST_CASE("volume affinity: reported data that a new service cannot use is left 
   ReportingCluster c;
   c.report("c", {"data"});
   SUBCASE("a constraint") { c.spec.task.placement.constraints = {"node.hostname==a"}; }
-  SUBCASE("a drain") { c.set_availability("c", Availability::kDrain); }
+  SUBCASE("a drain, with the label") {
+    c.set_availability("c", Availability::kDrain);
+    c.spec.labels[kVolumeAffinityLabel] = "preferred";
+  }
   SUBCASE("two volumes on different nodes") {
     c.report("a", {"logs"});
     c.add_volume("logs");
   }
   CHECK(c.deploy().volume_warning == describe_left_data("c", "data"));
   CHECK(find_left_data(c.store).at(0).node_id == "c");
+}
+
+TEST_CASE("volume affinity: a service that is deployed again stays with its data while that exists") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  c.remove(Kind::kService, c.deploy().service_id);
+  c.settle();
+  SUBCASE("a constraint") { c.spec.task.placement.constraints = {"node.hostname==a"}; }
+  SUBCASE("a drain") { c.set_availability("c", Availability::kDrain); }
+  const std::string id = c.add_service(c.spec);
+  c.advance(1min);
+  CHECK(c.running(id).empty());
+  c.report("c", {});
+  c.advance(1min);
+  CHECK(c.running(id).size() == 1);
+}
+
+TEST_CASE("volume affinity: a machine that joins again gets the task only with its data") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  c.remove(Kind::kService, c.deploy().service_id);
+  c.settle();
+  const std::string id = c.deploy().service_id;  // It inherits the record.
+  Node former = c.store.nodes.at("c");
+  former.state = NodeState::kDown;
+  former.message = "left the swarm";
+  former.down_cause = DownCause::kLeftSwarm;
+  c.put(Kind::kNode, former);
+  c.add_node("z");
+  Node rejoined = c.store.nodes.at("z");
+  rejoined.description.hostname = "c";
+  c.put(Kind::kNode, rejoined);
+  c.report("z", {});
+  c.advance(1min);
+  CHECK(c.running(id).empty());
+  c.report("z", {"data"});
+  c.advance(1min);
+  CHECK(c.running(id).at(0).node_id == "z");
 }
 
 TEST_CASE("volume affinity: the reported data of a service with several replicas is not left data") {
@@ -173,7 +214,7 @@ TEST_CASE("volume affinity: a job runs on the data, and leaves the record to the
   CHECK(c.tasks(id, [](const ClusterTask&) { return true; }).at(0).node_id == "c");
   CHECK(c.deploy().node_id == "c");
   c.set_availability("c", Availability::kDrain);
-  c.settle();
+  c.settle_leaving_data();
   CHECK(find_left_data(c.store).at(0).node_id == "c");
 }
 

@@ -35,9 +35,12 @@ bool may_leave_data(const Store& store, const ServiceSpec& spec) {
 std::set<const Node*> find_possible_nodes(const Store& store, const ServiceSpec& spec,
                                           const std::string& volume) {
   const auto location = find_local_volume(store, volume, spec.name);
-  if (location && location->service == spec.name && location->node &&
-      !is_given_up(*location->node, spec.task))
-    return {location->node};
+  if (location && location->service == spec.name && location->node) {
+    const Node& node = *location->node;
+    const bool can_stay =
+        node.spec.availability != Availability::kDrain && satisfies_placement(spec.task, node);
+    if (can_stay || volume_affinity(store, spec) != VolumeAffinity::kPreferred) return {&node};
+  }
   std::set<const Node*> nodes;
   for (const auto& [id, node] : store.nodes)
     if (satisfies_placement(spec.task, node)) nodes.insert(&node);
@@ -77,8 +80,7 @@ std::string describe_kept_volumes(const Store& store, const ServiceSpec& spec,
                                   const std::vector<std::string>& volumes) {
   const char* behavior = volume_affinity(store, spec) == VolumeAffinity::kPreferred
                              ? "and starts without the data elsewhere if that node is drained or fails"
-                             : "waits while that node is down, and starts without the data elsewhere if it "
-                               "is drained or removed";
+                             : "and waits while that node is down or drained";
   return fmt::format("service {} keeps {} {} on one node, {}: use the volume driver panal to move the data",
                      spec.name, volumes.size() == 1 ? "volume" : "volumes", join(volumes, ", "), behavior);
 }

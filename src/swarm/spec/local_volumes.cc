@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -77,6 +79,50 @@ std::vector<std::string> local_volume_names(const Store& store, const ClusterTas
     if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   }
   return names;
+}
+
+std::string bound_data_path(const Mount& mount) {
+  std::string source = mount.type == "bind" ? mount.source : "";
+  // The driver `local` makes a bind mount of a device with the option `bind`.
+  const auto& options = mount.driver_options;
+  if (mount.type == "volume" && options.contains("device") && options.contains("o"))
+    for (const std::string& option : split(options.at("o"), ','))
+      if (option == "bind" || option == "rbind") source = options.at("device");
+  if (mount.read_only || !source.starts_with('/')) return {};
+
+  static constexpr const char* kSystemPaths[] = {"/dev", "/etc", "/lib/modules", "/proc",
+                                                 "/run", "/sys", "/var/run"};
+  const std::string path = clean_absolute_path(source);
+  const auto contains_path = [&path](const char* directory) { return is_within(path, directory); };
+  return path == "/" || std::ranges::any_of(kSystemPaths, contains_path) ? "" : path;
+}
+
+std::vector<std::string> bound_data_paths(const Store& store, const ClusterTask& task) {
+  std::vector<std::string> paths;
+  for (const Mount& mount : task.spec.container.mounts)
+    if (const std::string path = stable_name(bound_data_path(mount), task).value_or("");
+        !path.empty() && std::ranges::count(paths, path) == 0)
+      paths.push_back(path);
+  if (!paths.empty() && !cluster_volume_names(store, task.spec).empty()) paths.clear();
+  return paths;
+}
+
+std::vector<std::string> local_data_names(const Store& store, const ClusterTask& task) {
+  std::vector<std::string> names = local_volume_names(store, task);
+  for (std::string& path : bound_data_paths(store, task)) names.push_back(std::move(path));
+  return names;
+}
+
+std::string describe_local_data(const std::string& data_name) {
+  return (is_bound_path(data_name) ? "bind mount " : "volume ") + data_name;
+}
+
+// Most FUSE file systems, and the directories that a VM shares with its host, belong to one machine.
+bool is_network_file_system(std::string_view type) {
+  static constexpr std::string_view kPrefixes[] = {
+      "afs",        "beegfs", "ceph",      "cifs",   "fuse.ceph", "fuse.glusterfs", "fuse.juicefs",
+      "fuse.sshfs", "gfs2",   "glusterfs", "lustre", "nfs",       "ocfs2",          "smb"};
+  return std::ranges::any_of(kPrefixes, [type](std::string_view prefix) { return type.starts_with(prefix); });
 }
 
 static bool is_network_share(const std::map<std::string, std::string>& options) {

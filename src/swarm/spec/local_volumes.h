@@ -1,5 +1,5 @@
-// Interprets the `local` named volumes of a service and the label panal.volume-affinity. The data of such a
-// volume exists on one node only, so the scheduler keeps a single-replica service on that node.
+// Interprets the `local` named volumes and the writable bind mounts of a service, and the label
+// panal.volume-affinity. Their data exists on one node only, so the scheduler keeps a single replica there.
 #pragma once
 #include "model/volume.h"
 #include "store/store.h"
@@ -10,9 +10,9 @@ namespace panal {
 constexpr const char* kVolumeAffinityLabel = "panal.volume-affinity";
 
 enum class VolumeAffinity {
-  kDefault,    // Without the label, the task waits for the volume's node unless a person gives that node up.
+  kDefault,    // Without the label, the task waits for the node with its own data, whatever keeps it away.
   kPreferred,  // The task runs on the volume's node if that is eligible, and otherwise on another one.
-  kRequired,   // The task always waits for the volume's node.
+  kRequired,   // The task also waits for data that it has not used yet, and for a node that has rejoined.
   kNone,       // The scheduler ignores the volume, and nothing warns about it.
 };
 
@@ -32,6 +32,20 @@ bool is_local_volume_mount(const Mount& mount);
 // Returns the names of the task's `local` volumes that keep their data on its node, with templates expanded.
 // It omits a volume whose name differs for each task or node, because no other task would mount it.
 std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task);
+
+// Returns the path on the node if the task can write to it through the mount, or an empty string. System
+// paths have sockets, devices and settings, and do not count.
+std::string bound_data_path(const Mount& mount);
+// Returns those paths of a task, with templates expanded as for volumes. A task with a cluster volume has
+// none, because it follows that volume.
+std::vector<std::string> bound_data_paths(const Store& store, const ClusterTask& task);
+// Returns the names of the `local` volumes, followed by the paths. Either is a "data name".
+std::vector<std::string> local_data_names(const Store& store, const ClusterTask& task);
+inline bool is_bound_path(const std::string& data_name) { return data_name.starts_with('/'); }
+// Returns "volume NAME" or "bind mount PATH".
+std::string describe_local_data(const std::string& data_name);
+// Whether several machines can mount the same file system of this type.
+bool is_network_file_system(std::string_view type);
 
 // Returns the warning for a service whose old and new task would both write to a `local` volume, or an empty
 // string. `own_volumes` are this node's, which show what a mount without options refers to.

@@ -93,7 +93,8 @@ class SwarmMigrationTest(MigrationCase):
         self.worker.docker("pull", "10.77.0.1:5000/app:1").check()
         pinned = self.worker.inspect("10.77.0.1:5000/app:1", "image")["RepoDigests"][0].replace("@", ":1@")
         self.manager.docker("rm", "-f", "-v", "registry").check()
-        self.create("db", "--mount", "src=data,dst=/data", "--constraint", "node.role==manager", "-p", "8080:80", image=pinned)
+        self.create("db", "--mount", "src=data,dst=/data", "--constraint", "node.role==manager", "-p", "8080:80", "-l", "panal.volume-affinity=preferred",
+                    image=pinned)
         self.manager.docker("service", "update", "-d", "--no-resolve-image", "--constraint-rm", "node.role==manager", "db").check()
         self.in_task(self.manager, "db", "echo old > /data/file")
 

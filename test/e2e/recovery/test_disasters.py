@@ -38,12 +38,14 @@ class DisasterTest(RecoveryCase):
         self.panal("node", "update", "--label-add", "disk=ssd", "node2").check()
         self.panal("node", "update", "--availability", "pause", "node1").check()
         self.serve("wiki", "src=wiki", "--constraint", "node.labels.disk==ssd", "--constraint", "node.hostname==node2")
-        self.serve("blog", "src=blog")
+        self.serve("blog", "src=blog", "--label", "panal.volume-affinity=preferred")
+        self.serve("db", "src=db")
         self.panal("node", "update", "--availability", "active", "node1").check()
         self.set_target(self.storage.directory(), "--keep", "last:1")
         cluster.power_off(2)
         self.panal("node", "rm", "--force", "node2").check()
         self.assertEqual(self.seen("blog", 1), "empty")
+        cluster.wait_task_error("db", "waiting for node2, which has volume db but was removed")
         self.back_up()
         self.assertIn("is gone with its node", self.problems()["backup-data-vanished"]["Message"])
 
@@ -54,7 +56,7 @@ class DisasterTest(RecoveryCase):
         self.panal("service", "scale", "blog=0").check()
         self.assertIn("node.hostname==node3", self.panal(*replace).check().err)
         self.panal("service", "scale", "-d", "blog=1").check()
-        self.assertEqual([self.seen(service, 3) for service in ("wiki", "blog")], ["wiki", "blog"])
+        self.assertEqual([self.seen(service, 3) for service in ("wiki", "blog", "db")], ["wiki", "blog", "db"])
         self.check_backups_go_on(1)
 
         # A volume follows its service away from a drained node.

@@ -51,7 +51,7 @@ class SingleReplicaTest(OwnClusterCase):
     def test_never_twice(self):
         self.docker("node", "update", "--availability", "drain", "node1").check()
         self.create("db", "-p", "6379:6379", "--mount", "source=data,target=/data", "--mount", f"type=bind,source={self.witness},target=/witness", "--restart-delay", "100ms",
-                    image="redis:locking", command=("sh", "-c", WITNESS))
+                    "--label", "panal.volume-affinity=preferred", image="redis:locking", command=("sh", "-c", WITNESS))
         self.cluster.wait_tasks("db", 1)
         first = self.place()[0]
         self.redis("set", "colour", "amber")
@@ -67,6 +67,7 @@ class SingleReplicaTest(OwnClusterCase):
         self.follow("image", self.update("--image", "redis:next"))
         self.follow("back to its first node", self.update("--constraint-add", f"node.hostname=={name}", "--force"))
         self.assertEqual((self.place()[0], self.redis("get", "colour")), (first, "amber"), "the volume has what it had")
+        self.update("--label-rm", "panal.volume-affinity")()
         host = self.cluster.host(first)
         self.follow("docker restart", lambda: host.docker("restart", self.place()[1]).check())
         self.follow("docker kill", lambda: host.docker("kill", self.place()[1]).check())

@@ -1,8 +1,9 @@
-"""A single replica stays with its `local` volume, and never silently starts without it."""
+"""A single replica stays with its `local` volume or its bind mount, and never silently starts without it."""
 
 import json
 import shlex
 import signal
+import socket
 import time
 import unittest
 
@@ -12,6 +13,7 @@ from cluster import PATIENCE
 from lab import until
 from volumes.test_commands import panal
 
+PREFERRED = "panal.volume-affinity=preferred"
 REQUIRED = "panal.volume-affinity=required"
 STACK = """services:
   db:
@@ -71,9 +73,29 @@ class VolumeAffinityTest(SwarmCase, Database):
         self.assertIn("service db keeps volume data on one node", created.err)
         self.assert_has_data(self.wait_on(None))
 
+    def test_a_drain_keeps_the_tasks_with_their_data(self):
+        manager = self.cluster.host(1)
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(manager.scratch + "/app.sock")
+        self.docker("node", "update", "--availability", "pause", "node1").check()
+        self.create_database()
+        for name, source in (("files", manager.scratch), ("client", manager.scratch + "/app.sock")):
+            self.create(name, "--mount", f"type=bind,src={source},dst=/mounted", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
+            self.cluster.wait_tasks(name, 1)
+        self.docker("node", "update", "--availability", "active", "node1").check()
+
+        drained = panal(manager, "node", "update", "--availability", "drain", "node2").check()
+        self.cluster.wait_task_error("db", "waiting for node2, which has volume data but is drained")
+        self.cluster.wait_task_error("files", f"waiting for node2, which has bind mount {manager.scratch} but is drained")
+        self.assertEqual(drained.err.count("stops and has to wait"), 2, drained.err)
+        self.cluster.wait_tasks("client", 1, where=lambda row: row["Node"] == "node1")
+        self.docker("node", "update", "--availability", "active", "node2").check()
+        self.assert_has_data(self.wait_on(None))
+        self.cluster.wait_tasks("files", 1, where=lambda row: row["Node"] == "node2")
+
     def test_a_start_without_the_data_is_reported(self):
         start = time.time()
-        self.assertEqual(self.create_database().err, "", "a pinned service needs no warning")
+        self.assertEqual(self.create_database("--label", PREFERRED).err, "", "a pinned service needs no warning")
         drained = panal(self.cluster.host(1), "node", "update", "--availability", "drain", "node2").check()
         self.assertIn("the data of volume data stays on node2", drained.err)
         self.assertRegex(drained.err, r"--constraint-add (\S+) .*\n.* --constraint-rm \1 ", "the advice releases the service again")
@@ -165,7 +187,7 @@ class VolumeAffinityOutageTest(OwnClusterCase, Database):
     def test_a_reboot_of_the_worker_keeps_every_service_with_its_data(self):
         self.create_database()
         # Such a service leaves a node that fails, but not one that has announced its shutdown.
-        self.create("cache", "--label", "panal.volume-affinity=preferred", "--mount", "src=cache,dst=/data", "--constraint", "node.hostname==node2",
+        self.create("cache", "--label", PREFERRED, "--mount", "src=cache,dst=/data", "--constraint", "node.hostname==node2",
                     "--restart-delay", "100ms", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
         self.cluster.wait_tasks("cache", 1)
         self.docker("service", "update", "-d", "--constraint-rm", "node.hostname==node2", "cache").check()
@@ -191,8 +213,8 @@ class VolumeAffinityOutageTest(OwnClusterCase, Database):
 
         # Only one node fails, so nothing suggests that it will return soon.
         self.cluster.power_off(2)
-        self.cluster.wait_task_error("db", "to start without the data, drain that node")
-        self.docker("service", "update", "-d", "--label-add", "panal.volume-affinity=preferred", "db").check()
+        self.cluster.wait_task_error("db", "to start without the data, set the label " + PREFERRED)
+        self.docker("service", "update", "-d", "--label-add", PREFERRED, "db").check()
         self.assertIn("data left on node2", self.wait_on("node1")["Error"])
 
     def test_a_node_that_was_down_at_the_first_start_is_checked_when_it_returns(self):
@@ -236,9 +258,9 @@ class VolumeAffinityManagersTest(OwnClusterCase, Database):
         self.assert_has_data(self.wait_on(None, after=task["ID"]))
 
     def test_a_removed_node_is_still_named(self):
-        self.create_database("--label", REQUIRED)
+        self.create_database()
         self.docker("node", "demote", "node2").check()
         until(lambda: self.docker("node", "rm", "--force", "node2").code == 0, "node2 is removed", PATIENCE)
         self.cluster.wait_task_error("db", "waiting for node2, which has volume data but was removed from the swarm")
-        self.docker("service", "update", "-d", "--label-rm", "panal.volume-affinity", "db").check()
+        self.docker("service", "update", "-d", "--label-add", PREFERRED, "db").check()
         self.assertIn("data left on node2", self.wait_on(None)["Error"])

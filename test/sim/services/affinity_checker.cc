@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "model/cluster_state.h"
-#include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 
 namespace panal::sim {
@@ -13,7 +12,7 @@ static bool has_affinity(const Store& store, const ClusterTask& task) {
   // A job follows the record of the service that shares its volume, not its own last task.
   return service && !is_job(service->spec.mode) &&
          volume_affinity(store, service->spec) != VolumeAffinity::kNone &&
-         !local_volume_names(store, task).empty();
+         !task.spec.container.mounts.empty();
 }
 
 static bool is_only_active_task(const Store& store, const ClusterTask& task) {
@@ -22,11 +21,9 @@ static bool is_only_active_task(const Store& store, const ClusterTask& task) {
   });
 }
 
-// Whether a person has done something after which the task may start without the data on that node.
-static bool may_leave(const Store& store, const ClusterTask& task, const std::string& node_id) {
-  const Node* node = store.node(node_id);
-  return !node || node->spec.availability == Availability::kDrain || node->down_cause != DownCause::kNone ||
-         !satisfies_constraints(task.spec, *node);
+// A machine that has joined again is a new node with the same disk.
+static std::string machine_of(const Store& store, const ClusterTask& task) {
+  return node_name(store, task.node_id);
 }
 
 std::string AffinityChecker::check_task_write(const Store& store, const ClusterTask& next) {
@@ -36,14 +33,17 @@ std::string AffinityChecker::check_task_write(const Store& store, const ClusterT
   };
   if (reaches(TaskState::kRunning) && should_run(next) && next.volume_warning.empty() &&
       has_affinity(store, next) && is_only_active_task(store, next))
-    data_node_[next.service_id] = next.node_id;
+    data_node_[next.service_id] = {machine_of(store, next), next.spec.container.mounts.front().source};
   if (!reaches(TaskState::kAssigned)) return {};
 
   const auto entry = data_node_.extract(next.service_id);
-  if (!entry || entry.mapped() == next.node_id || !has_affinity(store, next)) return {};
+  if (!entry || !has_affinity(store, next)) return {};
+  const auto& [machine, source] = entry.mapped();
+  if (machine == machine_of(store, next) || source != next.spec.container.mounts.front().source) return {};
   const std::string departure =
-      "task " + next.meta.id + " of " + next.service_name + " left its volume on node " + entry.mapped();
-  if (!may_leave(store, next, entry.mapped())) return departure + ", which no user has given up";
+      "task " + next.meta.id + " of " + next.service_name + " left " + source + " on " + machine;
+  if (volume_affinity(store, store.service(next.service_id)->spec) != VolumeAffinity::kPreferred)
+    return departure + ", which no label allows";
   return next.volume_warning.empty() ? departure + " without a warning" : "";
 }
 

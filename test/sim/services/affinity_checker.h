@@ -1,4 +1,4 @@
-// Checks that a single replica leaves its `local` volume only after a person's decision, and never silently.
+// Checks that a single replica leaves its `local` volume or bind mount only with a label, and never silently.
 // It follows the tasks by itself, and does not read the managers' records of the volumes.
 #pragma once
 #include "store/store.h"
@@ -11,9 +11,9 @@ class AffinityChecker {
   std::string check_task_write(const Store& store, const ClusterTask& next);
 
  private:
-  // By service ID: the node on which the service's only task ran with its data. A service has no entry while
-  // several of its tasks could have written, because its data then has no single location.
-  std::map<std::string, std::string> data_node_;
+  // By service ID: the machine on which the service's only task ran, and its mount's source. A service has no
+  // entry while several of its tasks could have written, because its data then has no single location.
+  std::map<std::string, std::pair<std::string, std::string>> data_node_;
 };
 
 }  // namespace panal::sim

@@ -71,8 +71,7 @@ bool is_starved_of_devices(const Store& store, const Service& service) {
     // The task does not leave its data for a free device.
     for (const Mount& mount : task.spec.container.mounts)
       if (const auto data = find_local_volume(store, mount.source, service.spec.name);
-          data && data->node && !is_given_up(*data->node, task.spec) &&
-          !has_free_devices(store, *data->node, task))
+          data && data->node && !has_free_devices(store, *data->node, task))
         return true;
     return std::ranges::none_of(store.nodes, [&](const auto& entry) {
       const auto& [node_id, node] = entry;

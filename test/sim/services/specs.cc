@@ -51,6 +51,15 @@ static void make_job(Random& random, ServiceSpec& spec) {
   spec.rollback.reset();
 }
 
+Mount random_data_mount(Random& random) {
+  const bool is_bind = random.chance(0.4);
+  Mount data;
+  data.type = is_bind ? "bind" : "volume";
+  data.source = is_bind ? "/srv/data" : "data";
+  data.target = "/data";
+  return data;
+}
+
 ServiceSpec random_spec(Random& random, const Store& store, std::optional<ServiceMode> mode) {
   ServiceSpec spec;
   spec.task.container.image = random_image(random);
@@ -76,13 +85,9 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
   if (!is_job(spec.mode) && spec.labels.empty() && random.chance(0.08))
     spec.task.placement.constraints = {"node.labels.zone==nowhere"};
   add_random_secrets(spec, random, store);
-  if (random.chance(0.25)) {
-    Mount data;
-    data.type = "volume";
-    data.source = "data";
-    data.target = "/data";
-    spec.task.container.mounts = {data};
-  }
+  // Only a single replica stays with its data.
+  if (random.chance(spec.replicas == 1 ? 0.7 : 0.25))
+    spec.task.container.mounts = {random_data_mount(random)};
   if (random.chance(0.3)) spec.ports = {{"", "tcp", PublishMode::kIngress, 80, 0}};
   for (const auto& [id, network] : store.networks)
     if (!network.network.ingress && random.chance(0.5)) spec.task.networks.push_back({id, {}});

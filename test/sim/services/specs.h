@@ -12,4 +12,7 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
 // every slot.
 bool runs_indefinitely(const ServiceSpec& spec);
 
+// Returns a `local` volume or a writable bind mount.
+Mount random_data_mount(Random& random);
+
 }  // namespace panal::sim
