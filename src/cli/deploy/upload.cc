@@ -61,6 +61,7 @@ Result<> LocalCopy::add_file(const std::string& path) {
     file.version = compose::kOpaqueVersion;
   if (file.version.empty() || path != to_utf8(path)) return {};
   upload_.versions[path] = file.version;
+  if (home::read_private_access(root_ + "/" + path)) upload_.private_files.push_back(path);
   const bool is_link = compose::kind_of(file.version) == compose::FileKind::kLink;
   return is_link ? add_contents({path}) : Result<>{};
 }
@@ -130,6 +131,7 @@ Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location, cons
 
   home::Upload& upload = copy.upload_;
   upload.is_git = true;
+  upload.private_files.clear();  // A commit has no such modes. They come from the umask.
   upload.repository = fs::path(checkout.root).filename();
   upload.subdirectory = clean_path(location.dir.substr(std::min(location.dir.size(), checkout.root.size())));
   // The repository's head is never an outdated copy, not even after a force push.

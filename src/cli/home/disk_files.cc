@@ -72,6 +72,13 @@ DiskFile read_disk_file(const std::string& path) {
   return {static_cast<char>(kind) + sha256_hex(*content), std::move(*content)};
 }
 
+std::optional<FileAccess> read_private_access(const std::string& path) {
+  struct stat status = {};
+  if (::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || (status.st_mode & S_IROTH) != 0)
+    return std::nullopt;
+  return FileAccess{status.st_mode & 0777, status.st_uid, status.st_gid};
+}
+
 static Fd open_below(const Fd& root, const std::string& relative) {
   return open_resolved(root.get(), relative.empty() ? "." : relative, O_RDONLY | O_DIRECTORY | O_CLOEXEC,
                        RESOLVE_BENEATH);
@@ -125,7 +132,7 @@ static void remove_empty_directories(const std::string& path) {
 }
 
 Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file,
-                         mode_t new_mode) {
+                         const FileAccess& new_access) {
   constexpr const char* kTemporary = ".panal-write";
   if (file.version.empty() && read_disk_file(path).version.empty()) return {};
   TRY(const Fd directory, make_owned_directories(root, parent_below(root, path)));
@@ -140,14 +147,13 @@ Result<> write_disk_file(const std::string& root, const std::string& path, const
   const bool replaces =
       ::fstatat(at, name.c_str(), &model, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(model.st_mode);
   if (!replaces && ::fstat(at, &model) != 0) return fail(sys_error(errno, "stat", path));
+  const FileAccess access = replaces ? FileAccess{model.st_mode & 0777} : new_access;
   (void)::unlinkat(at, kTemporary, 0);  // An interrupted write may have left it.
-  if (const Result<> written =
-          write_temporary_file(at, kTemporary, file, replaces ? model.st_mode & 0777 : new_mode);
-      !written) {
+  if (const Result<> written = write_temporary_file(at, kTemporary, file, access.mode); !written) {
     (void)::unlinkat(at, kTemporary, 0);
     return fail(wrap("write " + path, written.error()));
   }
-  (void)::fchownat(at, kTemporary, model.st_uid, model.st_gid,
+  (void)::fchownat(at, kTemporary, access.uid.value_or(model.st_uid), access.gid.value_or(model.st_gid),
                    AT_SYMLINK_NOFOLLOW);  // A share may have no owners.
   if (::renameat(at, kTemporary, at, name.c_str()) != 0 || ::fsync(at) != 0)
     return fail(sys_error(errno, "rename", path));
@@ -155,7 +161,8 @@ Result<> write_disk_file(const std::string& root, const std::string& path, const
 }
 
 std::optional<std::vector<compose::SmallFile>> read_small_files(
-    const std::string& root, const std::string& path, const std::map<std::string, DiskFile>& replaced) {
+    const std::string& root, const std::string& path, const std::map<std::string, DiskFile>& replaced,
+    const std::set<std::string>& private_files) {
   namespace fs = std::filesystem;
   const std::string mount = clean_absolute_path(path);
   if (!is_within(mount, root)) return std::nullopt;
@@ -179,12 +186,10 @@ std::optional<std::vector<compose::SmallFile>> read_small_files(
     if (file.content.empty() || file.content.size() > compose::kMaxSmallFileBytes ||
         compose::kind_of(file.version) == FileKind::kLink)
       return std::nullopt;
-    const fs::file_status status = fs::status(found, error);
     files.push_back({.path = clean_path(found.substr(mount.size())),
                      .content = base64_encode(file.content),
                      .is_executable = compose::kind_of(file.version) == FileKind::kExecutable,
-                     .is_private = fs::exists(status) &&
-                                   (status.permissions() & fs::perms::others_read) == fs::perms::none});
+                     .is_private = private_files.contains(found) || read_private_access(found)});
   }
   return files.empty() ? std::nullopt : std::optional(std::move(files));
 }

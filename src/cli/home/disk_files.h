@@ -1,5 +1,7 @@
 // Reads and writes the files of a project by their versions; see compose/deploy/file_plan.h.
 #pragma once
+#include <set>
+
 #include "compose/deploy/file_plan.h"
 #include "compose/deploy/placement.h"
 
@@ -26,15 +28,24 @@ struct DiskFile {
 // Follows no link at the end of the path. An empty directory counts as absent.
 DiskFile read_disk_file(const std::string& path);
 
+struct FileAccess {
+  uint32_t mode = 0644;
+  std::optional<uint32_t> uid = {}, gid = {};  // By default, they are those of the file's directory.
+};
+// Returns nullopt unless the path is a regular file that not everyone can read.
+std::optional<FileAccess> read_private_access(const std::string& path);
+
 // Fails if the path leaves the root through a link.
 Result<> check_stays_below(const std::string& root, const std::string& path);
-// Replaces the file atomically, or removes it for an empty version. A new file or directory belongs to the
-// owner of its parent.
+// Replaces the file atomically, or removes it for an empty version. An existing file keeps its mode and
+// owner, and a new directory belongs to the owner of its parent.
 Result<> write_disk_file(const std::string& root, const std::string& path, const DiskFile& file,
-                         mode_t new_mode = 0644);
+                         const FileAccess& new_access = {});
 
-// See MachineFacts::read_small_files. `replaced` has the files that differ from those on the disk.
+// See MachineFacts::read_small_files. `replaced` has the files that differ from those on the disk, and
+// `private_files` those that are private whatever their mode there.
 std::optional<std::vector<compose::SmallFile>> read_small_files(
-    const std::string& root, const std::string& path, const std::map<std::string, DiskFile>& replaced = {});
+    const std::string& root, const std::string& path, const std::map<std::string, DiskFile>& replaced = {},
+    const std::set<std::string>& private_files = {});
 
 }  // namespace panal::home

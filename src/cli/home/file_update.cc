@@ -34,6 +34,21 @@ static bool is_emptied_directory(const std::string& path, const FileUpdate& upda
   return !error;
 }
 
+// The sender decides for a file that it writes. Going back returns a file as it was when Panal removed it.
+static std::optional<FileAccess> choose_private_access(const FileTarget& target, const FileLedger& ledger,
+                                                       const std::string& path,
+                                                       const FileUpdate::Entry& entry) {
+  if (entry.is_changed() && entry.on_disk.empty())
+    if (const std::optional<FileAccess> found = read_private_access(path)) return found;
+  const bool is_sent =
+      entry.is_changed() && !entry.on_disk.empty() && target.direction == compose::FileDirection::kForward;
+  if (const auto known = ledger.private_files.find(path); known != ledger.private_files.end() && !is_sent)
+    return known->second;
+  const auto wanted = target.manifest.find(path);
+  if (wanted == target.manifest.end() || !wanted->second.is_private) return std::nullopt;
+  return FileAccess{.mode = 0600};
+}
+
 Result<FileUpdate> plan_file_update(const FileTarget& target, const FileLedger& ledger) {
   compose::FileManifest wanted = target.manifest;
   for (const auto& [path, record] : ledger.files)
@@ -49,6 +64,7 @@ Result<FileUpdate> plan_file_update(const FileTarget& target, const FileLedger& 
         compose::plan_file(file, record == ledger.files.end() ? compose::FileRecord() : record->second, found,
                            target.direction, is_within(path, target.directory)),
         found};
+    entry.private_access = choose_private_access(target, ledger, path, entry);
     if (!entry.is_changed()) continue;
     if (found == compose::kOpaqueVersion)
       return fail(Code::kConflict, "cannot replace " + path + ", because Panal could not keep a copy of it");
@@ -74,14 +90,22 @@ Result<> begin_file_update(const ProjectStore& store, const FileUpdate& update, 
       ledger.files[path] = entry.record;
     else
       ledger.files.erase(path);
+    if (entry.private_access)
+      ledger.private_files[path] = *entry.private_access;
+    else
+      ledger.private_files.erase(path);
   }
   return {};
 }
 
-// An env file has passwords. In the data root, which only root can enter, it stays readable for a container
-// that mounts it.
-static mode_t choose_new_mode(const ProjectStore& store, const std::string& path) {
-  return path.ends_with(".env") && !is_within(path, store.data_root()) ? 0600 : 0644;
+// Only root can enter the data root, so a private file there stays readable for every user of a container
+// that mounts it. An env file has passwords.
+static FileAccess choose_new_access(const ProjectStore& store, const FileLedger& ledger,
+                                    const std::string& path) {
+  if (is_within(path, store.data_root())) return {};
+  if (const auto known = ledger.private_files.find(path); known != ledger.private_files.end())
+    return known->second;
+  return path.ends_with(".env") ? FileAccess{.mode = 0600} : FileAccess();
 }
 
 Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
@@ -92,9 +116,9 @@ Result<> finish_file_update(const ProjectStore& store, FileLedger& ledger) {
     for (const auto& [path, version] : ledger.pending) {
       if (version.empty() != is_removal) continue;
       const Result<std::string> content = is_removal ? "" : store.read_content(compose::digest_of(version));
-      const Result<> written =
-          content ? write_disk_file(ledger.root, path, {version, *content}, choose_new_mode(store, path))
-                  : fail(content.error());
+      const Result<> written = content ? write_disk_file(ledger.root, path, {version, *content},
+                                                         choose_new_access(store, ledger, path))
+                                       : fail(content.error());
       if (result) result = written;
     }
   // A write that has failed must not block the undo.

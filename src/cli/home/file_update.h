@@ -6,7 +6,8 @@ namespace panal::home {
 
 struct FileUpdate {
   struct Entry : compose::FileOutcome {
-    std::string found;  // the version on the disk
+    std::string found;                              // the version on the disk
+    std::optional<FileAccess> private_access = {};  // its entry in FileLedger::private_files
     bool is_changed() const { return on_disk != found; }
   };
   std::map<std::string, Entry> files;  // by absolute path

@@ -21,6 +21,7 @@ struct Upload {
   compose::ReleaseOrigin origin = {};
   std::map<std::string, std::string> versions = {};  // by the path below the root
   std::map<std::string, std::string> contents = {};  // in base64, by digest
+  std::vector<std::string> private_files = {};       // the paths of those that not everyone can read
   bool is_edit =
       false;  // It lists only the files to change. The home makes such an upload, so it has no key.
 };
@@ -127,6 +128,7 @@ void fields(A& a, Upload& upload) {
   a("Origin", upload.origin);
   a("Versions", upload.versions);
   a("Contents", upload.contents);
+  a.opt("PrivateFiles", upload.private_files);
 }
 template <class A>
 void fields(A& a, PrepareRequest& request) {

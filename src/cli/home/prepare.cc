@@ -83,6 +83,7 @@ class Preparer {
     TRY(std::vector<std::string> questions, find_questions(ctx_, candidate));
     for (std::string& question : questions) ask(std::move(question));
     if (request_.comes_from_url() && sent_) ask_about_edited_files();
+    if (sent_) ask_about_exposed_files();
     if (request_.edit)
       for (std::string& question : find_edit_conflicts(survey_, *request_.edit)) ask(std::move(question));
     if (!out_.questions.empty() && !request_.is_dry_run) return Preparation{.questions = out_.questions};
@@ -119,6 +120,18 @@ class Preparer {
           !store_.is_sent_version(path, entry.found))
         ask(path + " differs on the node, and is replaced. That version is kept as " +
             store_.name_saved_copy(path, entry.found) + ".");
+  }
+
+  // An existing file keeps its mode, because a container may depend on that.
+  void ask_about_exposed_files() {
+    for (const auto& [path, file] : sent_->replaced())
+      if (std::error_code error;
+          sent_->private_files().contains(path) && !is_within(path, store_.data_root()) &&
+          std::filesystem::is_regular_file(std::filesystem::symlink_status(path, error)) &&
+          !read_private_access(path))
+        ask(path +
+            " is private in your copy, but every user of the node can read the file that it replaces. "
+            "To keep it private, first run \"chmod o-r\" on that file.");
   }
 
   std::string resolve(const std::string& relative) const {
@@ -190,8 +203,10 @@ class Preparer {
     content_.root = sent_ ? sent_->root() : survey_.find_root();
     content_.manifest = sent_ ? sha256_hex(sent_->encode_manifest()) : survey_.ledger.manifest;
     compose::MachineFacts machine = read_machine_facts(ctx_);
-    machine.read_small_files = [this](const std::string& path) {
-      return read_small_files(content_.root, path, replaced_files());
+    std::set<std::string> private_files = sent_ ? sent_->private_files() : std::set<std::string>();
+    for (const auto& [path, access] : survey_.ledger.private_files) private_files.insert(path);
+    machine.read_small_files = [&](const std::string& path) {
+      return read_small_files(content_.root, path, replaced_files(), private_files);
     };
     machine.serves_traefik_labels = request_.serves_traefik_labels;
     TRY(out_.places, compose::place_services(project_, compose::ProjectForm::kWithHome, machine));

@@ -17,11 +17,18 @@ static constexpr size_t kMaxStateBytes = 256 << 20;
 static constexpr int64_t kRecentContentSeconds = 24 * 3600;
 
 template <class A>
+void fields(A& a, FileAccess& access) {
+  a("Mode", access.mode);
+  a("UID", access.uid);
+  a("GID", access.gid);
+}
+template <class A>
 void fields(A& a, FileLedger& ledger) {
   a("Root", ledger.root);
   a("Manifest", ledger.manifest);
   a.opt("Files", ledger.files);
   a.opt("Pending", ledger.pending);
+  a.opt("PrivateFiles", ledger.private_files);
   a.opt("StaleContainers", ledger.stale_containers);
   a("Deployment", ledger.deployment);
   a("Begun", ledger.begun);

@@ -11,9 +11,12 @@ struct FileLedger {
   std::string root = {}, manifest = {};                   // of the last files that were applied
   std::map<std::string, compose::FileRecord> files = {};  // by absolute path
   std::map<std::string, std::string> pending = {};        // the versions that remain to be written
-  std::vector<std::string> stale_containers = {};         // They run with other files than the disk has.
-  std::string deployment = {};                            // the last one that has begun here
-  int64_t begun = 0;                                      // its start, in Unix nanoseconds
+  // The files that were sent as private, or were private when Panal removed them, with the access that they
+  // get when they are created.
+  std::map<std::string, FileAccess> private_files = {};
+  std::vector<std::string> stale_containers = {};  // They run with other files than the disk has.
+  std::string deployment = {};                     // the last one that has begun here
+  int64_t begun = 0;                               // its start, in Unix nanoseconds
 };
 
 // The directory of the project's last deployment.

@@ -39,6 +39,8 @@ SentFiles::SentFiles(const Upload& upload, const std::string& directory, const P
   for (const auto& [path, version] : upload.versions)
     if (path.starts_with(prefix_) && path == clean_path(path) && !version.empty())
       versions_[target_.root + "/" + path.substr(prefix_.size())] = version;
+  for (const std::string& path : upload.private_files)
+    if (path.starts_with(prefix_)) private_files_.insert(target_.root + "/" + path.substr(prefix_.size()));
   if (upload.is_edit) want_edit();
 }
 
@@ -206,8 +208,25 @@ void SentFiles::want_used_files(const compose::Project& project, std::vector<std
   });
 }
 
+// An env file has passwords, and no container needs to read it unless it is mounted. An edit has no modes,
+// so its files stay what they were.
+void SentFiles::mark_private_files(const compose::Project& project) {
+  std::vector<std::string> mounted;
+  for (const YamlEntry& service : project.section("services").entries)
+    std::ranges::move(compose::list_mounted_paths(project, service.value), std::back_inserter(mounted));
+  for (auto& [path, file] : target_.manifest) {
+    const auto has_it = [&](const std::string& source) {
+      return is_within(path, source) && is_within(source, root());
+    };
+    const bool was_private =
+        upload_.is_edit ? ledger_.private_files.contains(path) : private_files_.contains(path);
+    file.is_private = was_private || (file.is_env && std::ranges::none_of(mounted, has_it));
+  }
+}
+
 Result<> SentFiles::select(const compose::Project& project, std::vector<std::string>& warnings) {
   if (!upload_.is_edit) want_used_files(project, warnings);
+  mark_private_files(project);
   for (const auto& [path, file] : target_.manifest)
     if (const Result<std::string> content = find_content(path);
         !content && content.error().code != Code::kUnavailable)

@@ -15,6 +15,9 @@ class SentFiles {
   // The paths of the files whose content the sender still has to provide, below its root.
   std::vector<std::string> needed() const { return {needed_.begin(), needed_.end()}; }
 
+  // The files that not everyone can read on the sender. An edit has none.
+  const std::set<std::string>& private_files() const { return private_files_; }
+
   // For the loader. The file becomes an input.
   Result<std::string> read(const std::string& path);
   // Adds the files that the project mounts and builds from, and plans the update.
@@ -46,6 +49,7 @@ class SentFiles {
   Result<std::string> read_edited(const std::string& path);
   Result<> add_unedited_files(const std::string& source, std::set<std::string>& files) const;
   void want_used_files(const compose::Project& project, std::vector<std::string>& warnings);
+  void mark_private_files(const compose::Project& project);
   void keep_files_of_containers(const compose::Project& project);
   void add_mounted(const std::string& source, std::vector<std::string>& warnings);
   Result<std::string> find_content(const std::string& path);
@@ -59,7 +63,7 @@ class SentFiles {
   FileTarget target_;
   FileUpdate update_;
   std::map<std::string, DiskFile> replaced_;
-  std::set<std::string> needed_;
+  std::set<std::string> needed_, private_files_;
   std::vector<std::string> kept_;
 };
 

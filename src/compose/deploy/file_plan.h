@@ -19,9 +19,10 @@ inline const std::string kOpaqueVersion = "?";
 // A file that the home has changed stays until the sender changes it too, unless it is an input.
 struct WantedFile {
   std::string version = {};
-  bool is_input = false;  // The loader reads it.
-  bool is_env = false;    // It is never deleted, and going back leaves it alone if the home has changed it.
-  bool is_seed = false;   // It is written only if it is absent, and then belongs to the home.
+  bool is_input = false;    // The loader reads it.
+  bool is_env = false;      // It is never deleted, and going back leaves it alone if the home has changed it.
+  bool is_seed = false;     // It is written only if it is absent, and then belongs to the home.
+  bool is_private = false;  // It must not be created readable by everyone.
 };
 using FileManifest = std::map<std::string, WantedFile>;  // by absolute path
 
@@ -53,6 +54,7 @@ void fields(A& a, WantedFile& file) {
   a.opt("Input", file.is_input);
   a.opt("Env", file.is_env);
   a.opt("Seed", file.is_seed);
+  a.opt("Private", file.is_private);
 }
 template <class A>
 void fields(A& a, FileRecord& record) {

@@ -47,3 +47,73 @@ class StoredContentTest(GitCase):
                 self.assertEqual(self.manager.exec(project + "-web-1", "hostname").line, "two")
                 self.assertEqual([path for path in needed if not os.path.exists(path)], [])
                 self.assertFalse(os.path.exists(unused))
+
+
+KEY_MOUNT = "./tls.key:/tls.key:ro"
+
+
+class PrivateFileTest(GitCase):
+    def laptop(self, **services: object) -> Copy:
+        laptop = Copy(self.cluster.switch, "/home/user/shop", self.manager)
+        laptop.describe(**services)
+        laptop.write("tls.key", "key")
+        laptop.write("site.conf", "site")
+        os.chmod(laptop.path("tls.key"), 0o600)
+        laptop.commit()
+        return laptop
+
+    def own_directory(self) -> Copy:
+        home = Copy(self.manager, "/home/user/shop")
+        home.describe(web=service())
+        home.deploy("--yes").check()
+        return home
+
+    def swarm_files(self) -> list[int]:
+        return [len(self.panal(kind, "ls", "-q").check().lines) for kind in ("secret", "config")]
+
+    def test_it_stays_private_in_a_persons_directory(self) -> None:
+        home = self.own_directory()
+
+        def access(name: str) -> list[str]:
+            return home.run("stat", "-c", "%a %u", name).out.split()
+
+        laptop = self.laptop(web=service(volumes=[KEY_MOUNT, "./site.conf:/site.conf:ro"]))
+        laptop.deploy("--yes").check()
+        self.assertEqual((access("tls.key"), access("site.conf")), (["600", "0"], ["644", "0"]))
+
+        # A person gives the file to the container's user. It returns like that.
+        home.run("chown", "70", "tls.key").check()
+        laptop.describe(web=service())
+        laptop.run("git", "rm", "-q", "tls.key").check()
+        laptop.deploy("--yes").check()
+        self.assertEqual(access("tls.key"), [])
+        self.panal("stack", "rollback", "shop").check()
+        self.assertEqual(access("tls.key"), ["600", "70"])
+
+        laptop.describe(web=service(volumes=["./site.conf:/site.conf:ro"]))
+        laptop.write("site.conf", "a password")
+        os.chmod(laptop.path("site.conf"), 0o600)
+        refused = laptop.deploy()
+        self.assertIn("site.conf is private in your copy", refused.out + refused.err)
+        self.assertEqual(home.read("site.conf"), "site")
+
+    def test_it_becomes_a_secret_and_every_user_of_a_container_reads_it_in_the_data_root(self) -> None:
+        reader = {"user": "70", "volumes": [KEY_MOUNT]}
+        self.laptop(web=service(**reader), api=service(deploy={"replicas": 1}, **reader)).deploy("--yes").check()
+        self.assertEqual(self.swarm_files(), [1, 0])
+        for container in self.panal("ps", "-q", "-f", "name=shop").check().lines:
+            self.assertEqual(self.manager.exec(container, "cat", "/tls.key").check().line, "key")
+        as_user = self.manager.run_in("setpriv", "--reuid=70", "cat", self.manager.data_root + "/projects/shop/tls.key")
+        self.assertIn("Permission denied", as_user.err)
+
+        # This sender has no modes.
+        browser = test_browser.Browser(self.manager.api)
+        self.assertEqual(browser.deploy(Files=[{**browser.files()["tls.key"], "Text": "new key"}]), "succeeded")
+        self.assertEqual(self.swarm_files()[1], 0)
+
+    def test_an_env_file_from_git_is_private_unless_it_is_mounted(self) -> None:
+        home = self.own_directory()
+        web = service(env_file=[".env.production", "shared"], volumes=["./shared:/shared:ro"])
+        self.repository.push({"apps/shop/compose.yaml": compose_file(web=web), "apps/shop/.env.production": "A=1", "apps/shop/shared": "B=1"})
+        self.follow("--yes").check()
+        self.assertEqual(home.run("stat", "-c", "%a", ".env.production", "shared").check().lines, ["600", "644"])
