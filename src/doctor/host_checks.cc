@@ -226,18 +226,46 @@ void check_settings(const HostFacts& facts, Problems& out) {
                    {edit_command(facts, facts.config_file), facts.tools.restart_daemon}});
 }
 
+ProblemExtent extent_of(const DiskSpace& space) {
+  const bool is_full = space.available_bytes < kFullDiskBytes ||
+                       (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
+  return is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial;
+}
+
+Problem full_mounted_disk_problem(const MountedDiskFacts& disk) {
+  constexpr size_t kMaxNamedContainers = 3;
+  const DiskSpace& space = disk.space;
+  std::vector<std::string> names(disk.containers.begin(), disk.containers.end());
+  if (names.size() > kMaxNamedContainers) {
+    names.resize(kMaxNamedContainers);
+    names.back() += fmt::format(" and {} more", disk.containers.size() - kMaxNamedContainers);
+  }
+  const bool lacks_inodes = space.bytes_percent() < space.inodes_percent();
+  const std::string state = lacks_inodes
+                                ? fmt::format("has used {}% of its inodes", space.inodes_percent())
+                                : fmt::format("is {}% full, with {} left", space.bytes_percent(),
+                                              human_size(static_cast<double>(space.available_bytes)));
+  return {.kind = ProblemKind::kMountDiskFull,
+          .message = fmt::format(
+              "The disk at {} {}. When it is full, the containers that mount it cannot write: {}.",
+              disk.mount_point, state, join(names, ", ")),
+          .fix = "See what uses it, and remove what you no longer need.",
+          .commands = {fmt::format("du {}-xh -d 2 {} | sort -h | tail", lacks_inodes ? "--inodes " : "",
+                                   shell_quote(disk.mount_point))},
+          .object = disk.mount_point,
+          .extent = extent_of(space)};
+}
+
 Problem full_disk_problem(const StorageFacts& storage) {
   const std::string& root = storage.data_root;
   const DiskSpace& space = *storage.space;
-  const bool is_full = space.available_bytes < kFullDiskBytes ||
-                       (space.used_inodes > 0 && space.available_inodes < kFullDiskInodes);
   Problem problem{
       .kind = ProblemKind::kDiskFull,
       .message = fmt::format("The disk of the data root {} is {}% full, with {} left.", root,
                              space.bytes_percent(), human_size(static_cast<double>(space.available_bytes))),
       .fix = "See what uses the space, and remove what you no longer need.",
       .commands = {"du -xh -d 2 \"$(findmnt -n -o TARGET -T " + shell_quote(root) + ")\" | sort -h | tail"},
-      .extent = is_full ? ProblemExtent::kTotal : ProblemExtent::kPartial};
+      .extent = extent_of(space)};
   if (space.bytes_percent() < space.inodes_percent()) {
     problem.message =
         fmt::format("The disk of the data root {} has used {}% of its inodes.", root, space.inodes_percent());
@@ -276,6 +304,8 @@ void check_storage(const HostFacts& facts, Problems& out) {
          "Set data-root to a directory on ext4, XFS or Btrfs, and restart the daemon.",
          {edit_command(facts, facts.config_file), facts.tools.restart_daemon}}));
   if (storage.space && is_almost_full(*storage.space)) out.push_back(full_disk_problem(storage));
+  for (const MountedDiskFacts& disk : storage.mounted_disks)
+    if (is_almost_full(disk.space)) out.push_back(full_mounted_disk_problem(disk));
 }
 
 // Reports a missing DNS server, and each server that does not respond and precedes the first one that does.

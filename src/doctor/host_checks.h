@@ -27,12 +27,20 @@ struct KernelFacts {
   int64_t conntrack_max = 0;
 };
 
+// A file system other than the data root's, to which running containers can write.
+struct MountedDiskFacts {
+  std::string mount_point;
+  DiskSpace space;
+  std::set<std::string> containers = {};
+};
+
 struct StorageFacts {
   std::string data_root;
   std::string file_system;
   bool read_only = false;
   std::optional<DiskSpace> space;
   std::vector<DiskConsumer> consumers = {};  // empty unless the daemon has measured them
+  std::vector<MountedDiskFacts> mounted_disks = {};
 };
 
 struct DnsServerFacts {

@@ -20,6 +20,21 @@ std::string failed_checks(const HostFacts& facts) {
 
 TEST_CASE("doctor: facts that were not collected are no problem") { CHECK(failed_checks({}) == ""); }
 
+TEST_CASE("doctor: a mounted disk that lacks bytes or inodes is a problem of its own check") {
+  constexpr int64_t kGigabyte = int64_t{1} << 30;
+  HostFacts facts;
+  facts.storage.mounted_disks = {{"/large", {900 * kGigabyte, 100 * kGigabyte}, {"a"}},
+                                 {"/tight", {90 * kGigabyte, 10 * kGigabyte}, {"a", "b", "c", "d", "e"}},
+                                 {"/mail", {kGigabyte, kGigabyte, 1000, 0}, {"a"}}};
+  REQUIRE(failed_checks(facts) == "mounts mounts");
+  const std::vector<Problem> problems = check_host(facts);
+  CHECK(problems[0].message.starts_with("The disk at /tight is 90% full"));
+  CHECK(problems[0].message.ends_with(": a, b, c and 2 more."));
+  CHECK(problems[0].extent == ProblemExtent::kPartial);
+  CHECK(problems[1].commands == Strings{"du --inodes -xh -d 2 /mail | sort -h | tail"});
+  CHECK(problems[1].extent == ProblemExtent::kTotal);
+}
+
 TEST_CASE("doctor: VXLAN is needed only in a swarm") {
   HostFacts facts{.kernel = {.missing_modules = {"vxlan"}}};
   CHECK(failed_checks(facts) == "");

@@ -133,6 +133,7 @@ constexpr ProblemKindRow kProblemKindRows[] = {
     {ProblemKind::kGitCommit, "git-commit", "git"},
     {ProblemKind::kGitRepository, "git-repository", "git"},
     {ProblemKind::kGitDocumentUnreadable, "document-unreadable", "git"},
+    {ProblemKind::kMountDiskFull, "mount-disk-full", "mounts"},
 };
 
 constexpr bool has_each_problem_kind_in_order() {

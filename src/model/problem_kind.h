@@ -141,6 +141,8 @@ enum class ProblemKind {
   kGitCommit,
   kGitRepository,
   kGitDocumentUnreadable,
+  // The mounts of containers
+  kMountDiskFull,
 
   kCount,  // not a kind
 };

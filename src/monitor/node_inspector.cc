@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "doctor/certificate_file.h"
 #include "doctor/problem_list.h"
@@ -9,6 +10,7 @@
 #include "engine/containers/port_owner.h"
 #include "engine/containers/user_paths.h"
 #include "engine/disk/disk_usage.h"
+#include "model/cluster_volume.h"
 #include "model/swarm_ports.h"
 #include "node/addresses.h"
 #include "node/swarm_node.h"
@@ -21,6 +23,7 @@ static constexpr int kDatagramsPerProbe = 3;
 static constexpr Duration kListenerLifetime = 5min;  // if the manager never collects
 static constexpr Duration kConnectTimeout = 2500ms;  // long enough for a retransmitted SYN
 static constexpr Duration kDatagramTimeout = 1s;
+static constexpr Duration kMountMeasurementTimeout = 3s;
 
 template <class A>
 void fields(A& a, DiagnoseRequest& request) {
@@ -144,18 +147,77 @@ MembershipFacts NodeInspector::membership() const {
   return facts;
 }
 
-Task<DoctorReport> NodeInspector::check_this_host() {
-  HostFacts facts = co_await source_.facts();
-  facts.storage.consumers = co_await deps_.disk.consumers();
-  add_network_facts(facts.daemon);
-  facts.swarm = membership();
-  DoctorReport report{.problems = check_host(facts), .notes = {}, .hints = find_host_hints(facts)};
+struct MeasuredDisk {
+  MountedFileSystem mount;
+  DiskSpace space;
+};
+using MeasuredDisks = std::map<std::string, MeasuredDisk>;  // by a path on the disk
 
+// It blocks. It fails for a path that takes no data, such as a socket or a read-only image of a disk.
+static Result<MeasuredDisk> measure_writable_disk(HostFiles& files, const std::string& source) {
+  TRY(const std::string path, files.real_path(source));
+  TRY(const FileInfo info, files.stat(path));
+  TRY(const std::vector<std::string> flags, files.mount_flags(path));
+  if (!(info.is_directory() || info.is_regular()) || std::ranges::count(flags, "ro") > 0)
+    return fail(Code::kInvalid, path + " takes no data");
+  MeasuredDisk disk{.mount = {.mount_point = "/"}, .space = {}};
+  TRY(disk.space, disk_space(path));
+  const auto mounts = files.mounts();
+  for (const auto& [mount_point, mount] : *mounts)  // The innermost one comes last.
+    if (is_within(path, mount_point)) disk.mount = {mount.device, mount_point, mount.type};
+  // Many shares report arbitrary numbers of inodes.
+  if (is_share_type(disk.mount.type)) disk.space = {disk.space.used_bytes, disk.space.available_bytes};
+  return disk;
+}
+
+static Task<void> record_writable_disk(Shares& shares, std::string path, MeasuredDisks& disks) {
+  Result<MeasuredDisk> disk =
+      co_await shares.access(UserPath(path), &measure_writable_disk, kMountMeasurementTimeout);
+  if (disk) disks[path] = std::move(*disk);
+}
+
+Task<std::vector<MountedDiskFacts>> NodeInspector::measure_mounted_disks() {
+  std::map<std::string, std::set<std::string>> writers;  // by the source of a mount
+  for (const auto& [id, live] : deps_.containers.all()) {
+    if (!is_running(live->record.state.phase)) continue;
+    // A cluster volume reports its own space.
+    for (const MountPoint& mount : live->record.mounts)
+      if (mount.rw &&
+          (mount.type == "bind" || (mount.type == "volume" && mount.driver != kClusterVolumeDriver)))
+        writers[mount.source].insert(live->record.name);
+  }
+  MeasuredDisks measured;
+  Scope scope;
+  scope.spawn(record_writable_disk(deps_.volumes.shares(), deps_.data_root, measured));
+  for (const auto& [source, names] : writers)
+    scope.spawn(record_writable_disk(deps_.volumes.shares(), source, measured));
+  co_await scope.join();
+
+  std::map<std::string, MountedDiskFacts> by_device;
+  for (const auto& [source, disk] : measured)
+    by_device.try_emplace(disk.mount.device, MountedDiskFacts{disk.mount.mount_point, disk.space})
+        .first->second.containers.merge(writers[source]);
+  if (measured.contains(deps_.data_root)) by_device.erase(measured.at(deps_.data_root).mount.device);
+  std::vector<MountedDiskFacts> disks;
+  disks.reserve(by_device.size());
+  for (auto& [device, disk] : by_device) disks.push_back(std::move(disk));
+  co_return disks;
+}
+
+Task<DoctorReport> NodeInspector::check_this_host() {
   UserPaths in_use;
   for (const auto& [id, live] : deps_.containers.all())
     if (is_running(live->record.state.phase)) in_use.merge(mount_paths(live->record));
-  for (const UnresponsiveShare& share : co_await deps_.volumes.shares().survey(std::move(in_use)))
-    report.problems.push_back(unresponsive_share_problem(share));
+  // The survey comes first, so that the measurement need not wait for the same shares again.
+  const std::vector<UnresponsiveShare> silent = co_await deps_.volumes.shares().survey(std::move(in_use));
+
+  HostFacts facts = co_await source_.facts();
+  facts.storage.consumers = co_await deps_.disk.consumers();
+  facts.storage.mounted_disks = co_await measure_mounted_disks();
+  add_network_facts(facts.daemon);
+  facts.swarm = membership();
+  DoctorReport report{.problems = check_host(facts), .notes = {}, .hints = find_host_hints(facts)};
+  for (const UnresponsiveShare& share : silent) report.problems.push_back(unresponsive_share_problem(share));
   co_return report;
 }
 

@@ -54,6 +54,8 @@ class NodeInspector {
 
  private:
   Task<DoctorReport> check_this_host();
+  // Leaves out the shares that do not respond.
+  Task<std::vector<MountedDiskFacts>> measure_mounted_disks();
   // Returns the targets that accept no connection. It skips those whose host is not an IP address.
   Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
   Task<Result<DiagnoseResponse>> run_step(DiagnoseRequest request);
