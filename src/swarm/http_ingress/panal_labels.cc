@@ -39,6 +39,12 @@ static Result<bool> parse_switch_field(const RouteFields& fields, const std::str
 
 static Result<middleware::BasicAuth> parse_auth_field(const std::string& name, const RouteSource& source) {
   const auto secret = source.secrets.find(name);
+  if (secret == source.secrets.end() && source.is_container())
+    return fail(Code::kInvalid, "the container mounts no file at " +
+                                    quote_label_text("/run/secrets/" + name) +
+                                    ", and only swarm services can use the swarm's secrets: mount the "
+                                    "password file there, or in a Compose file, "
+                                    "give the service a secret of that name with \"file\"");
   if (secret == source.secrets.end())
     return fail(Code::kInvalid, "secret " + quote_label_text(name) + " not found");
   auto users = parse_password_entries(split(secret->second, '\n'));
