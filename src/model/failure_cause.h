@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// Only a task in the state kFailed has a cause.
+// Apart from kStopped, only a task in the state kFailed has a cause.
 enum class FailureCause {
   kNone,  // For a failed task, the process has exited by itself; see TaskStatus::exit_code.
   kStartFailed,
@@ -14,7 +14,7 @@ enum class FailureCause {
   kUnhealthy,
   kRestarted,  // A person has restarted the container.
   kOther,      // The node has lost the container, or the cause is of a later release.
-  kStopped,    // The task is complete, but only because a person or a shutdown has stopped its container.
+  kStopped,  // A shutdown or a power cut has ended it, or it has exited with code 0 when a person stopped it.
 };
 
 inline constexpr std::array<std::string_view, 7> kFailureCauseNames = {

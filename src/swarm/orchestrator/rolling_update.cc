@@ -53,7 +53,10 @@ static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
     return slots.draft.has_elapsed(slots.service.meta.id, since, monitor) ? Verdict::kPassed
                                                                           : Verdict::kPending;
   }
-  if (!has_self_terminated(task)) return Verdict::kPending;  // its successor is evaluated instead
+  // The end of a task that was stopped says nothing about its spec, so its successor is evaluated instead.
+  const bool was_stopped = task.status.failure_cause == FailureCause::kStopped;
+  if (!has_self_terminated(task) || (was_stopped && next_restart(slots.service.spec.task.restart, task)))
+    return Verdict::kPending;
   const bool completed_normally = task.status.state == TaskState::kComplete &&
                                   slots.service.spec.task.restart.condition != RestartCondition::kAny;
   return completed_normally || ran_longer_than(task, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;

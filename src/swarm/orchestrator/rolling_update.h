@@ -6,7 +6,8 @@
 // Each new task is evaluated once, and the result is stored in ClusterTask::verdict. The task passes if it
 // stays healthy for `monitor`, or exits successfully and is not meant to restart. The slot's later tasks
 // inherit the verdict, and a task that was created for any other reason starts as passed. Failures count only
-// while an update or rollback is in progress.
+// while an update or rollback is in progress. If a shutdown or a power cut ends the task, the one that
+// replaces it is evaluated instead.
 //
 // A slot is blocked if no node can run its next task; the reason is its obstacle. Blocked slots count as
 // failed once they have been blocked for `monitor`, but only while they stay so.
