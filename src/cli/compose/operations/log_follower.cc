@@ -60,8 +60,10 @@ Result<std::vector<ProjectContainer>> LogFollower::list_containers() {
 Result<> LogFollower::start_logs(const LogStart& start) {
   TRY(const std::vector<ProjectContainer> containers, list_containers());
   const std::lock_guard lock(mutex_);
-  for (const ProjectContainer& container : containers)
-    start_reader(container.id, containers_[container.id], start);
+  if (containers.size() > 1) merger_.emplace(printer_, containers.size());
+  for (size_t i = 0; i < containers.size(); ++i)
+    start_reader(containers[i].id, containers_[containers[i].id], start,
+                 merger_ ? std::optional(i) : std::nullopt);
   if (options_.follow) std::thread([this] { read_events(); }).detach();
   return {};
 }
@@ -98,23 +100,28 @@ LogFollower::TrackedContainer& LogFollower::track(const std::string& id, const s
   return container;
 }
 
-void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const LogStart& start) {
+void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const LogStart& start,
+                               std::optional<size_t> merged_log) {
   if (options_.muted.contains(container.service)) return;
   container.has_reader = true;
-  std::thread([this, id, start] { read_log(id, start); }).detach();
+  std::thread([this, id, start, merged_log] { read_log(id, start, merged_log); }).detach();
 }
 
-// Prints a container's log until the daemon ends the stream, and advances the container's cursor. In follow
-// mode, the request always includes timestamps. They determine where the next request continues, whether or
-// not the daemon ends a log stream when the container restarts.
-Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
+// Prints a container's log until the daemon ends the stream, and returns the time of its last line, if it
+// has one. With `merged_log`, it passes only the stored lines to the merger. In follow mode, the request
+// always includes timestamps. They determine where the next request continues, whether or not the daemon ends
+// a log stream when the container restarts.
+Result<WallTime> LogFollower::print_log(const std::string& id, const LogStart& start,
+                                        std::optional<size_t> merged_log) {
   TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(id));
   std::unique_lock lock(mutex_);
   LogDecoder decoder(containers_[id].name, printer_, details.has_tty);
   lock.unlock();
-  if (options_.follow) decoder.track_timestamps(options_.show_timestamps);
-  const client::LogOptions request{.follow = options_.follow,
-                                   .timestamps = options_.follow || options_.show_timestamps,
+  const bool needs_times = options_.follow || merged_log;
+  if (needs_times) decoder.track_timestamps(options_.show_timestamps);
+  if (merged_log) decoder.merge_into(*merger_, *merged_log);
+  const client::LogOptions request{.follow = options_.follow && !merged_log,
+                                   .timestamps = needs_times || options_.show_timestamps,
                                    .tail = start.tail,
                                    .range = {start.since, options_.until}};
   TRYV(ctx_.client.containers().logs(id, request, [&](std::string_view data) {
@@ -124,18 +131,23 @@ Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
   lock.lock();
   // The next request starts just after the last line, so that no line is printed twice.
   containers_[id].cursor = std::max(containers_[id].cursor, decoder.last_timestamp() + 1ns);
-  return {};
+  return decoder.last_timestamp();
 }
 
 // Runs on the container's reader thread. It reads the log again if the container has restarted meanwhile.
-void LogFollower::read_log(const std::string& id, LogStart start) {
+void LogFollower::read_log(const std::string& id, LogStart start, std::optional<size_t> merged_log) {
   for (;;) {
-    const Result<> printed = print_log(id, start);
+    const Result<WallTime> printed = print_log(id, start, merged_log);
+    if (merged_log) {
+      merger_->finish(*std::exchange(merged_log, std::nullopt));
+      if (printed && *printed != WallTime{}) start = {.since = *printed + 1ns};
+      if (printed && options_.follow) continue;
+    }
     const std::lock_guard lock(mutex_);
     TrackedContainer& container = containers_[id];
     // Success is mapped to kNotFound, because neither needs a report.
     const Code code = printed ? Code::kNotFound : printed.error().code;
-    if (code == Code::kUnavailable) status_ = printed;
+    if (code == Code::kUnavailable) status_ = fail(printed.error());
     // The daemon reports a conflict for a container that is being removed.
     if (code != Code::kUnavailable && code != Code::kNotFound && code != Code::kConflict)
       warn(container.name + ": " + printed.error().message);

@@ -42,7 +42,8 @@ class LogFollower {
   LogFollower(const LogFollower&) = delete;
   LogFollower& operator=(const LogFollower&) = delete;
 
-  // For `logs`: starts threads that print the lines from `start` on, including new ones in follow mode.
+  // For `logs`: starts threads that print the lines from `start` on, including new ones in follow mode. The
+  // stored lines of all containers come first, in the order of time.
   Result<> start_logs(const LogStart& start);
   // For `up`: prints each running container's current run, and expects all others to start.
   Result<> start_attached();
@@ -81,18 +82,21 @@ class LogFollower {
   void read_events();
   void on_event(const Json& event);
   bool restarts_by_policy(const std::string& id, WallTime exited) const;
-  Result<> print_log(const std::string& id, const LogStart& start);
-  void read_log(const std::string& id, LogStart start);
+  Result<WallTime> print_log(const std::string& id, const LogStart& start,
+                             std::optional<size_t> merged_log = {});
+  void read_log(const std::string& id, LogStart start, std::optional<size_t> merged_log);
   // The caller must hold mutex_ for these functions.
   TrackedContainer& track(const std::string& id, const std::string& name, const std::string& service);
-  void start_reader(const std::string& id, TrackedContainer& container, const LogStart& start);
+  void start_reader(const std::string& id, TrackedContainer& container, const LogStart& start,
+                    std::optional<size_t> merged_log = {});
   void print_exit(const TrackedContainer& container, int code, bool is_restarting);
   void report_exit(TrackedContainer& container);
 
   const Context& ctx_;
   LogPrinter& printer_;
   const FollowOptions options_;
-  WallTime since_;  // by the daemon's clock
+  WallTime since_;                   // by the daemon's clock
+  std::optional<LogMerger> merger_;  // for the stored lines of several containers
 
   mutable std::mutex mutex_;  // guards the members below
   std::map<std::string, TrackedContainer> containers_;

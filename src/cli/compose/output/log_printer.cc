@@ -14,6 +14,7 @@ constexpr std::string_view kColors[] = {"36", "33", "32", "35", "34", "36;1", "3
 constexpr size_t kMaxLineBytes = 1 << 20;  // a longer line is printed in chunks
 constexpr size_t kTimestampLength = 30;    // RFC 3339 in UTC, with nine decimals
 constexpr size_t kMessageLength = 16384;   // Daemons split longer lines.
+constexpr size_t kMaxQueuedLogLines = 128;
 
 std::mutex& output_mutex() {
   static std::mutex mutex;
@@ -96,6 +97,40 @@ void LogPrinter::print_blank_line() {
   cli::write_or_exit(1, "\n");
 }
 
+void LogMerger::add(size_t log, Line line) {
+  std::unique_lock lock(mutex_);
+  Log& own = logs_[log];
+  own.lines.push_back(std::move(line));
+  print_due_lines();
+  own.can_continue.wait(lock, [&own] { return own.lines.size() < kMaxQueuedLogLines; });
+}
+
+void LogMerger::finish(size_t log) {
+  std::unique_lock lock(mutex_);
+  logs_[log].has_ended = true;
+  print_due_lines();
+  logs_[log].can_continue.wait(lock, [this] { return is_done_; });
+}
+
+// The oldest line is known only while each log has a line or has ended. The caller holds mutex_.
+void LogMerger::print_due_lines() {
+  for (;;) {
+    Log* oldest = nullptr;
+    for (Log& log : logs_) {
+      if (log.lines.empty() && !log.has_ended) return;
+      if (!log.lines.empty() && (!oldest || log.lines.front().time < oldest->lines.front().time))
+        oldest = &log;
+    }
+    if (!oldest) break;
+    const Line& line = oldest->lines.front();
+    printer_.print(line.name, line.text, line.is_stderr);
+    oldest->lines.pop_front();
+    if (oldest->lines.size() == kMaxQueuedLogLines / 2) oldest->can_continue.notify_one();
+  }
+  is_done_ = true;
+  for (Log& log : logs_) log.can_continue.notify_one();
+}
+
 LogDecoder::LogDecoder(std::string prefix) : name_(std::move(prefix)) {}
 LogDecoder::LogDecoder(std::string name, LogPrinter& printer, bool is_terminal)
     : name_(std::move(name)), printer_(&printer), is_terminal_(is_terminal) {}
@@ -116,6 +151,11 @@ void LogDecoder::feed(std::string_view data) {
 void LogDecoder::track_timestamps(bool keep) {
   tracks_timestamps_ = true;
   keeps_timestamps_ = keep;
+}
+
+void LogDecoder::merge_into(LogMerger& merger, size_t log) {
+  merger_ = &merger;
+  merged_log_ = log;
 }
 
 // Records the timestamp at the start of `text`, and returns the number of bytes to remove.
@@ -167,6 +207,7 @@ void LogDecoder::print(std::string_view line, bool is_stderr) {
     line = stripped;
   }
   if (line.ends_with('\r')) line.remove_suffix(1);
+  if (merger_) return merger_->add(merged_log_, {last_timestamp_, name_, std::string(line), is_stderr});
   if (printer_) return printer_->print(name_, line, is_stderr);
   const OutputLock output_lock;
   std::fprintf(is_stderr ? stderr : stdout, "%s | %.*s\n", name_.c_str(), static_cast<int>(line.size()),

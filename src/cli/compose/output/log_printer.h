@@ -1,9 +1,13 @@
 // Prints container logs line by line, prefixed with the container name. Logs, warnings and progress reports
 // take one lock, so lines from different threads never mix and the status line stays at the bottom.
 #pragma once
+#include <condition_variable>
+#include <deque>
 #include <map>
+#include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/text.h"
 #include "base/time.h"
@@ -49,6 +53,34 @@ class LogPrinter {
   std::map<std::string, std::string> colors_;
 };
 
+// Prints the lines of several logs in the order of time. Each log has a thread of its own, which waits while
+// it is far ahead of the others.
+class LogMerger {
+ public:
+  struct Line {
+    WallTime time;
+    std::string name, text;
+    bool is_stderr = false;
+  };
+  LogMerger(LogPrinter& printer, size_t log_count) : printer_(printer), logs_(log_count) {}
+  void add(size_t log, Line line);
+  // Ends a log, and waits until all logs have ended and are printed.
+  void finish(size_t log);
+
+ private:
+  struct Log {
+    std::deque<Line> lines;
+    bool has_ended = false;
+    std::condition_variable can_continue;
+  };
+  void print_due_lines();
+
+  LogPrinter& printer_;
+  std::mutex mutex_;  // guards the members below
+  std::vector<Log> logs_;
+  bool is_done_ = false;
+};
+
 // Splits one container's log stream into lines. The stream is multiplexed unless the container has a TTY.
 class LogDecoder {
  public:
@@ -61,6 +93,8 @@ class LogDecoder {
   void feed(std::string_view data);
   // Expects a timestamp before each message. `keep` selects whether it is also printed.
   void track_timestamps(bool keep);
+  // Passes the lines to the merger instead of the printer. It needs track_timestamps().
+  void merge_into(LogMerger& merger, size_t log);
   // LogFollower resumes a log after this time, so that it prints no line twice.
   WallTime last_timestamp() const { return last_timestamp_; }
 
@@ -72,6 +106,8 @@ class LogDecoder {
 
   std::string name_;
   LogPrinter* printer_ = nullptr;
+  LogMerger* merger_ = nullptr;
+  size_t merged_log_ = 0;
   bool is_terminal_ = false;
   bool tracks_timestamps_ = false;
   bool keeps_timestamps_ = true;
