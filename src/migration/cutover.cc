@@ -316,7 +316,10 @@ Json Cutover::to_import(const Json& container) const {
   }
   out.at("NetworkSettings").as_object()["Networks"] = std::move(networks);
 
-  // Compose compares its label with the image's ID.
+  // Compose compares its label with the image. The label may have a manifest's digest, which the copy
+  // changes.
+  if (const Json* label = find_at(out, {"Config", "Labels", "com.docker.compose.image"}))
+    *const_cast<Json*>(label) = string_at(out, {"Image"});
   for (const Json* id : {find_at(out, {"Image"}), find_at(out, {"Config", "Image"}),
                          find_at(out, {"Config", "Labels", "com.docker.compose.image"})})
     if (const auto found = id ? image_ids_.find(str(*id)) : image_ids_.end(); found != image_ids_.end())

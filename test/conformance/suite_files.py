@@ -113,24 +113,26 @@ class ComposeFiles(FileSuite):
 
     def generate(self, rng: random.Random, check: Check) -> None:
         project = self.compare_generated(rng, check)
+        self.take_over(check, "generated", project, major=2)
         if os.path.exists(lab.CURRENT_CLIENTS):
             self.take_over(check, "generated", project)
 
-    def take_over(self, check: Check, label: str, project: Project) -> bool:
-        """Checks that Panal changes nothing after Compose 5 has created the project. Returns whether Compose 5 accepted it."""
+    def take_over(self, check: Check, label: str, project: Project, major: int = 5) -> bool:
+        """Checks that Panal changes nothing after that Compose has created the project. Returns whether Compose accepted it."""
         self.write(project)
-        docker = self.run_on_empty_engine([os.path.join(current_clients(), lab.PLUGINS, "docker-compose"), *self.arguments(project)])
+        docker = self.run_on_empty_engine([os.path.join(current_clients() if major == 5 else lab.CLIENTS, lab.PLUGINS, "docker-compose"), *self.arguments(project)])
         if docker.code != 0:
             return False
         if re.search(r"Container \S+-2 ", docker.stderr) and re.search(r"service:\w|volumes_from", "".join(project.files.values())):
             return True  # Compose resolves a reference to a scaled service to whichever replica it has created first.
         panal = self.run(self.commands(project)[1])
-        if not check.same(f"{label}/after Compose 5", [0, []], [panal.code, requests.writes(panal.exchanges)]):
+        if not check.same(f"{label}/after Compose {major}", [0, []], [panal.code, requests.writes(panal.exchanges)]):
             self.describe(check, project, docker, panal)
         return True
 
     def compare_and_take_over(self, check: Check, label: str, project: Project) -> None:
         self.compare_accepted(check, label, project)
+        self.take_over(check, label, project, major=2)
         if os.path.exists(lab.CURRENT_CLIENTS):
             check.same(f"{label}/accepted by Compose 5", True, self.take_over(check, label, project))
 
@@ -168,7 +170,8 @@ class ComposeFiles(FileSuite):
             self.configure({})
 
     def case_printed_hashes(self, check: Check) -> None:
-        project = project_of(cases.RARE_FIELDS)
+        # For these forms of a bind mount, Panal prints Compose 5's hash, which compose.test_current_compose compares.
+        project = project_of(cases.RARE_FIELDS.replace('"/srv/data/:/data", ', "").replace(", bind: {create_host_path: false}", ""))
         self.write(project)
         docker, panal = (self.run(command[:-2] + ["config", "--hash=*"]) for command in self.commands(project))
         check.same("printed hashes", [0, docker.stdout.splitlines()], [panal.code or docker.code, panal.stdout.splitlines()])

@@ -32,11 +32,11 @@ JsonObject container_labels(const Project& project, const YamlNode& service, con
   JsonObject out = to_string_map(service.find("labels"));
   out[label::kProject] = project.name;
   out[label::kService] = params.service;
-  out[label::kVersion] = label::kComposeVersion;
+  out[label::kVersion] = label::kContainerLabelVersion;
   out[label::kConfigHash] = params.hash;
   // Only a one-off container, which `compose run` creates, has a slug. It has no replica number.
   out[label::kOneOff] = params.slug.empty() ? "False" : "True";
-  out[label::kImage] = params.image_id;
+  out[label::kImage] = params.manifest_digest.empty() ? params.image_id : params.manifest_digest;
   if (!params.mounted_images.empty()) out[label::kMountedImages] = params.mounted_images;
   out[label::kDependsOn] = depends_on_label(service);
   out[label::kWorkingDir] = project.dir;

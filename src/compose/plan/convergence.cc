@@ -53,15 +53,17 @@ bool is_outdated(const ProjectContainer& container, const DesiredService& desire
   if (desired.recreate != RecreatePolicy::kIfChanged) return desired.recreate == RecreatePolicy::kAlways;
   // Compose 2 and Compose 5 hash the same service differently. Some distributions build Compose without a
   // version number, so an unknown version may be either.
-  const bool may_be_compose5 =
-      parse_int(container.version.substr(0, container.version.find('.'))).value_or(5) >= 5;
+  const auto major = parse_int(container.version.substr(0, container.version.find('.')));
   const bool is_from_earlier_release =
       std::ranges::find(desired.earlier_hashes, container.hash) != desired.earlier_hashes.end();
-  const bool is_current = container.hash == desired.hash ||
-                          (may_be_compose5 && container.hash == desired.compose5_hash) ||
-                          is_from_earlier_release;
-  return !is_current || container.image_id != desired.image_id ||
-         desired.with_outdated_files.contains(container.id) ||
+  const bool has_compose2_hash = container.hash == desired.hash || is_from_earlier_release;
+  const bool has_compose5_hash =
+      container.hash == desired.own_hash || container.hash == desired.compose5_hash;
+  const bool is_current =
+      (major.value_or(2) < 5 && has_compose2_hash) || (major.value_or(5) >= 5 && has_compose5_hash);
+  const bool has_image = container.image_id == desired.image_id ||
+                         (!desired.manifest_digest.empty() && container.image_id == desired.manifest_digest);
+  return !is_current || !has_image || desired.with_outdated_files.contains(container.id) ||
          has_other_attachments(container, desired.attachments);
 }
 

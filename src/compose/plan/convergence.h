@@ -68,6 +68,9 @@ struct DesiredService {
   std::vector<std::string> earlier_hashes = {};
   Attachments attachments = {};
   std::set<std::string> with_outdated_files = {};  // the IDs of containers whose injected files have changed
+  std::string own_hash =
+      {};  // the one that Panal writes: Compose 5's, but with Compose 2's rules for merging files
+  std::string manifest_digest = {};  // Since Compose 5.4, the image label has it in place of an index's ID.
 };
 
 struct ContainerChanges {

@@ -23,7 +23,9 @@ inline const std::string kSlug = kPrefix + "slug";
 inline const std::string kNetwork = kPrefix + "network";
 inline const std::string kVolume = kPrefix + "volume";
 
-// The version of Docker Compose whose config hashes Panal reproduces.
+// The version of Docker Compose whose commands Panal reproduces.
 inline const std::string kComposeVersion = "2.40.3";
+// The version whose config hash and image label Panal gives a container.
+inline const std::string kContainerLabelVersion = "5.5.1";
 
 }  // namespace panal::compose::label

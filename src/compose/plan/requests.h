@@ -22,7 +22,8 @@ struct ContainerParams {
   bool use_aliases = false;  // gives a one-off container the service's network aliases
   bool auto_remove = false;
   std::string image_id;
-  std::string mounted_images;  // see mounted_images_label()
+  std::string manifest_digest;  // that of its platform, if the image is an index
+  std::string mounted_images;   // see mounted_images_label()
   std::string hash;
   std::string replaces;  // SERVICE-NUMBER of the container that this one replaces
   // The anonymous volumes of the replaced container: volume names by mount path.

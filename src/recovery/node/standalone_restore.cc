@@ -262,13 +262,15 @@ class StandaloneRestore {
       CO_TRYV(restore_tag(image, id));
       if (image.id == saved.record.image_id) c.image_id = id;
     }
-    // Compose compares this label with the image's ID, which depends on the platforms that a node has.
+    // Compose compares this label with the image's ID, or since 5.4 with the digest of its platform's
+    // manifest in an index. Both depend on the platforms that a node has.
     const auto label = c.config.labels.find("com.docker.compose.image");
     const auto named = engine_.images.resolve(c.image_ref);
     const bool is_named = named && named->image->id == c.image_id;
-    if (is_named && label != c.config.labels.end() &&
-        (label->second == saved.record.image_id || label->second == c.image_index))
-      label->second = named->id();
+    if (is_named && label != c.config.labels.end()) {
+      const bool has_id = label->second == saved.record.image_id || label->second == c.image_index;
+      label->second = has_id || !named->variant ? named->id() : named->variant->digest;
+    }
     if (!engine_.images.resolve(c.image_index)) c.image_index.clear();
     co_return Result<>{};
   }

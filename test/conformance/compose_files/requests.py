@@ -40,6 +40,8 @@ def container(body: Body) -> Body:
     host = body["HostConfig"]
     mounts = [mount_of_bind(bind) for bind in host.pop("Binds", None) or []] + (host.get("Mounts") or [])
     host["Mounts"] = {mount["Target"]: {**mount, "Consistency": ""} for mount in mounts}
+    if any(mount["Type"] == "bind" for mount in mounts):
+        del body["Labels"]["com.docker.compose.config-hash"]  # Panal writes Compose 5's. ComposeFiles.take_over checks both hashes.
     if host["NetworkMode"].partition(":")[0] in ("host", "container"):
         host["Links"] = []  # The engine rejects Docker Compose's request; Panal's client leaves the links out.
     for holder, key in ((body, "Env"), (host, "ExtraHosts"), (host, "Links")):

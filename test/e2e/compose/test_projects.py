@@ -99,6 +99,7 @@ class ProjectTest(PanalComposeCase):
         self.assertNotIn("shop-db-2", self.ids())
 
     def test_projects_change_hands(self):
+        self.write({"compose.yaml": SHOP.replace('"./src:/src:ro"', "{type: bind, source: ./src, target: /src, read_only: true}")})
         self.stock("up", "-d").check()
         before = self.ids()
         taken = self.panal("up", "-d").check()

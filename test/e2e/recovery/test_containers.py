@@ -19,7 +19,7 @@ services:
     build: .
     command: sh -ec 'nc db 5432 < /dev/null | grep ready; exec sleep 1000'
     depends_on: {db: {condition: service_healthy}}
-    volumes: ["./uploads:/uploads"]
+    volumes: [{type: bind, source: ./uploads, target: /uploads}]
     networks: [back]
   db:
     image: 10.77.0.100:5000/db:1
@@ -62,6 +62,7 @@ class LostHostTest(ContainerCase):
         project = self.storage.directory("shop").directory
         self.storage.write("shop/compose.yaml", PROJECT)
         self.storage.write("shop/Dockerfile", "FROM alpine\nCOPY Dockerfile /built\n")
+        os.mkdir(project + "/uploads")
         self.compose_up(project, "panal", 1)
         old.exec("shop-db-1", "sh", "-c", "echo apples > /data/orders").check()
         old.exec("shop-app-1", "sh", "-c", "echo photo > /uploads/1").check()

@@ -58,7 +58,7 @@ Result<std::string> hash_lines(const Project& project, const std::string& select
   std::string out;
   for (const YamlEntry& service : services.entries) {
     if (names[0] == "*" || std::ranges::find(names, service.key) != names.end())
-      out += service.key + " " + sha256_hex(service_hash_input(service.value)) + "\n";
+      out += service.key + " " + sha256_hex(service_hash_input(service.value, HashVariant::kCompose5)) + "\n";
   }
   return out;
 }

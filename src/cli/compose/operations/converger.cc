@@ -250,14 +250,16 @@ DesiredService Converger::desired_state(const std::string& name, RecreatePolicy 
   desired.recreate = policy;
   if (policy != RecreatePolicy::kIfChanged || containers_[name].empty()) return desired;
   desired.hash = sha256_hex(service_hash_input(service));
+  desired.own_hash = sha256_hex(service_hash_input(service, HashVariant::kCompose5));
   // A container can have a different hash although the files are unchanged, if another version of Compose
   // created it. The hashes of those versions require reloading the files, so they are computed only after a
   // mismatch.
   const auto has_other_hash = [&](const ProjectContainer& container) {
-    return container.hash != desired.hash;
+    return container.hash != desired.hash && container.hash != desired.own_hash;
   };
   if (std::ranges::any_of(containers_[name], has_other_hash)) add_other_hashes(name, desired);
   desired.image_id = images_[name].id;
+  desired.manifest_digest = images_[name].manifest_digest;
   desired.attachments = expected_mounts(project_, service);
   desired.attachments.images = images_[name].mounted;
   for (const YamlEntry& network : field_or_empty(service, "networks").entries) {
@@ -370,9 +372,10 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   params.number = number;
   params.name = service_container_name(project_, name, number);
   params.image_id = images_[name].id;
+  params.manifest_digest = images_[name].manifest_digest;
   params.mounted_images = mounted_images_label(images_[name].mounted);
   const YamlNode service = resolve_container_references(service_node(name), container_refs_);
-  params.hash = sha256_hex(service_hash_input(service));
+  params.hash = sha256_hex(service_hash_input(service, HashVariant::kCompose5));
   if (replaced) {
     // This becomes the label by which Docker Compose marks a replacement.
     params.replaces = name + "-" + std::to_string(number);
@@ -407,7 +410,7 @@ Result<std::string> Converger::create_one_off(const YamlNode& definition, Contai
   TRYV(check_container_references(definition, name, container_refs_));
   TRYV(ensure_other_volumes(definition));
   const YamlNode service = resolve_container_references(definition, container_refs_);
-  params.hash = sha256_hex(service_hash_input(service));
+  params.hash = sha256_hex(service_hash_input(service, HashVariant::kCompose5));
   TRY(JsonObject body, make_container_request(project_, service, params, container_refs_));
   // The process must see the end of its input when the client's input ends.
   body["AttachStdin"] = is_enabled(service, "stdin_open");

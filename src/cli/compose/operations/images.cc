@@ -247,6 +247,7 @@ struct LocalImage {
   std::string id;  // empty if the daemon does not have the image
   WallTime created;
   WallTime tagged;
+  std::string default_platform;  // empty unless the image is an index
 };
 
 // Builds or pulls the images for one call of ensure_images(). The `name` parameters are service names.
@@ -317,13 +318,10 @@ class ImageProvider {
   }
 
   Result<ResolvedImages> resolve(const std::string& name) {
-    ResolvedImages out;
-    if (options_.pinned.contains(name)) {
-      out.id = options_.pinned.at(name);
-    } else {
-      TRY(const LocalImage own, inspect(service_image(project_, name)));
-      out.id = own.id;
-    }
+    const bool is_pinned = options_.pinned.contains(name);
+    TRY(const LocalImage own, inspect(is_pinned ? options_.pinned.at(name) : service_image(project_, name)));
+    ResolvedImages out{.id = is_pinned ? options_.pinned.at(name) : own.id};
+    out.manifest_digest = find_manifest_digest(own, service(name).text_of("platform"));
     for (const YamlNode& mount : field_or_empty(service(name), "volumes").items) {
       if (mount.text_of("type") != "image") continue;
       TRY(const LocalImage local, inspect(mount.text_of("source")));
@@ -349,7 +347,18 @@ class ImageProvider {
     out.id = string_at(*found, {"Id"});
     out.created = parse_rfc3339(string_at(*found, {"Created"})).value_or(WallTime());
     out.tagged = parse_rfc3339(string_at(*found, {"Metadata", "LastTagTime"})).value_or(WallTime());
+    if (const std::string variant = string_at(*found, {"Variant"}); find_at(*found, {"Descriptor"}))
+      out.default_platform = string_at(*found, {"Os"}) + "/" + string_at(*found, {"Architecture"}) +
+                             (variant.empty() ? "" : "/" + variant);
     return out;
+  }
+
+  // Returns an empty string if the image is no index, or the daemon cannot select that platform.
+  std::string find_manifest_digest(const LocalImage& image, const std::string& platform) const {
+    if (image.default_platform.empty()) return {};
+    const auto variant =
+        ctx_.client.images().inspect_raw(image.id, {platform.empty() ? image.default_platform : platform});
+    return variant ? string_at(*variant, {"Descriptor", "digest"}) : "";
   }
 
   Result<> build(const std::string& name) {

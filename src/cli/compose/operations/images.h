@@ -64,6 +64,7 @@ struct ImageOptions {
 struct ResolvedImages {
   std::string id;
   MountedImages mounted = {};
+  std::string manifest_digest = {};  // that of the service's platform, if the image is an index
 };
 
 // Builds or pulls the images that these services run or mount, as needed, and returns them by service. All
