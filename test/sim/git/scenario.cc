@@ -258,31 +258,28 @@ class GitScenario {
 
   // The undo of a first deployment empties the stack, whose history then expires.
   void check_expiry() {
-    std::map<std::string, bool> needs_problem;
-    for (const std::string& project : projects_) {
-      StackHistory& history = world_.stacks[project];
-      const std::string content = content_of(world_.head().tree, project);
-      if (!content.starts_with(static_cast<char>(FileKind::kFailing)) || paused_.contains(project) ||
-          !world_.facts[project].running.empty())
-        continue;
-      history.specs.clear();
-      history.deployments.back().state_changed = world_.loop.wall_now();
-      needs_problem[project] = random_.chance(0.7);
-      if (!needs_problem[project]) history.deployments.back().acknowledgment = Acknowledgment::kDismissed;
-    }
+    const std::string project = "new";
+    world_.facts[project] = {};
+    GitTree tree = world_.head().tree;
+    tree[inputs_of(project)[0]] = make_version(FileKind::kFailing);
+    world_.push(tree);
     world_.pass(5min);
-    for (const auto& [project, is_needed] : needs_problem) {
-      world_.trace("the history of " + project + " expires");
-      world_.stacks.erase(project);
-    }
+    StackHistory& history = world_.stacks[project];
+    if (history.deployments.empty()) return world_.report("a new project is not deployed");
+    history.specs.clear();
+    history.deployments.back().state_changed = world_.loop.wall_now();
+    const bool is_dismissed = random_.chance(0.3);
+    if (is_dismissed) history.deployments.back().acknowledgment = Acknowledgment::kDismissed;
     world_.pass(5min);
-    for (const auto& [project, is_needed] : needs_problem) {
-      const auto is_own = [&project](const Problem& problem) {
-        return problem.object.ends_with("/" + project);
-      };
-      if (std::ranges::any_of(list_problems().problems, is_own) != is_needed)
-        world_.report(project + (is_needed ? " has lost its problem" : " has a problem that was dismissed"));
-    }
+
+    world_.trace("the history of the new project expires");
+    world_.stacks.erase(project);
+    world_.pass(5min);
+    const auto is_own = [&project](const Problem& problem) {
+      return problem.object.ends_with("/" + project);
+    };
+    if (std::ranges::any_of(list_problems().problems, is_own) == is_dismissed)
+      world_.report(is_dismissed ? "a dismissed failure has returned" : "a failure has expired");
   }
 
   World world_;
