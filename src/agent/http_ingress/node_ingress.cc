@@ -166,9 +166,21 @@ static std::map<uint16_t, std::vector<std::string>> clients_by_port(const Networ
   return by_port;
 }
 
+// Closes the proxy's ports to other machines if the node roams. While a swarm's node does not know that, the
+// filter of the previous daemon stays.
+static Task<Result<>> update_local_ports(const NodeIngress::Deps& deps, const ProxyContainer& proxy,
+                                         std::optional<bool> is_local) {
+  if (!is_local && deps.networks.is_in_swarm()) co_return Result<>{};
+  HostPortSet ports;
+  if (is_local.value_or(false))
+    for (const ProxyPort& port : proxy.published_ports()) ports.emplace("tcp", port.port);
+  co_return co_await deps.filters.set_local_ports(PacketFilters::PortOwner::kProxy, std::move(ports));
+}
+
 // Runs one pass, which starts, updates or removes the proxy so that it serves the current routes.
 Task<Result<>> NodeIngress::reconcile() {
-  if (keeps_configuration()) co_return co_await update_local_ports();
+  if (keeps_configuration())
+    co_return co_await update_local_ports(deps_, proxy_.container(), has_local_ports_);
   lacks_routes_ = false;
   if (deps_.loop.now() >= next_secret_check_at_) {
     next_secret_check_at_ = deps_.loop.now() + kProxyFileCheckInterval;
@@ -178,7 +190,7 @@ Task<Result<>> NodeIngress::reconcile() {
   // from.
   const uint64_t index = tables_index_;
   routes_.update();
-  update_trusted_cas();
+  trusted_cas_.update(routes_.backends(), deps_.host, deps_.loop.now());
   // A node without routes runs no proxy.
   if (routes_.routes().empty()) {
     targets_ = {};
@@ -186,11 +198,12 @@ Task<Result<>> NodeIngress::reconcile() {
     co_await resolver_.resolve({});
     networks_.reconcile({}, {});
     CO_TRYV(co_await proxy_.container().remove());
-    co_return co_await update_local_ports();
+    co_return co_await update_local_ports(deps_, proxy_.container(), has_local_ports_);
   }
 
   const auto started = co_await ensure_proxy();
-  CO_TRYV(co_await update_local_ports());  // A new proxy does not listen yet.
+  CO_TRYV(co_await update_local_ports(deps_, proxy_.container(),
+                                      has_local_ports_));  // A new proxy does not listen yet.
   CO_TRYV(started);
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
@@ -200,7 +213,7 @@ Task<Result<>> NodeIngress::reconcile() {
       {routes_.backends(), routes_.certificates(), settings.trusted_ranges, settings.proxy_protocol_ranges,
        settings.access_log, trusted_ranges_by_port(routes_.routes(), settings),
        clients_by_port(deps_.networks, routes_.settings()), serves_default_certificate(routes_.settings()),
-       routes_.hosts_with_tls_options(), trusted_cas_});
+       routes_.hosts_with_tls_options(), trusted_cas_.pem()});
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -214,39 +227,6 @@ Task<Result<>> NodeIngress::reconcile() {
   if (proxy_.config().has_current_routes() && drain_hold() == 0s)
     CO_TRYV(co_await proxy_.container().remove_secondary());
   co_return updated;
-}
-
-// Closes the proxy's ports to other machines if the node roams. Until a swarm's node has any tables, the
-// filter of the previous daemon stays.
-Task<Result<>> NodeIngress::update_local_ports() {
-  if (!has_local_ports_ && deps_.networks.is_in_swarm()) co_return Result<>{};
-  HostPortSet ports;
-  if (has_local_ports_.value_or(false))
-    for (const ProxyPort& port : proxy_.container().published_ports()) ports.emplace("tcp", port.port);
-  co_return co_await deps_.filters.set_local_ports(PacketFilters::PortOwner::kProxy, std::move(ports));
-}
-
-static bool verifies_server(const HttpRoute& backend) {
-  return backend.protocol == RouteProtocol::kVerifiedHttps;
-}
-
-void NodeIngress::update_trusted_cas() {
-  if (std::ranges::none_of(routes_.backends(), verifies_server)) {
-    trusted_cas_ = {};
-    next_ca_check_at_ = {};
-  } else if (deps_.loop.now() >= next_ca_check_at_) {
-    trusted_cas_ = deps_.host.read_trusted_cas();
-    next_ca_check_at_ = deps_.loop.now() + kProxyFileCheckInterval;
-  }
-}
-
-// HAProxy would reject the whole configuration for a server that needs CAs and has none.
-static void remove_unverifiable_servers(std::span<const HttpRoute> routes, RouteTargets& targets) {
-  for (const HttpRoute& route : routes) {
-    if (!verifies_server(route)) continue;
-    targets.servers[route.id].clear();
-    targets.errors[route.id] = "this node has no CA certificates: install the package ca-certificates";
-  }
 }
 
 // Returns the address of "host-gateway", on which servers expect containers, or else that of the proxy's
@@ -293,7 +273,7 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   targets_ = find_route_targets(routes_.backends(), routes_.endpoints(), networks_.connected(),
                                 proxy_.servers_in_use(), addresses);
   remove_looping_servers(deps_.networks, proxy_.container().published_ports(), routes_.routes(), targets_);
-  if (trusted_cas_.empty()) remove_unverifiable_servers(routes_.backends(), targets_);
+  trusted_cas_.remove_unverifiable_servers(routes_.backends(), targets_);
   if (!refreshed) co_return refreshed;
 
   // While a removed task still serves, the index stays behind, so the node does not acknowledge its removal.

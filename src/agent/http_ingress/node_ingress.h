@@ -13,6 +13,7 @@
 #include "agent/http_ingress/proxy_networks.h"
 #include "agent/http_ingress/server_addresses.h"
 #include "agent/http_ingress/server_prober.h"
+#include "agent/http_ingress/trusted_cas.h"
 #include "agent/http_ingress/upstream_resolver.h"
 #include "io/packet_filters.h"
 #include "model/ingress_report.h"
@@ -85,8 +86,6 @@ class NodeIngress {
   Task<Result<>> reconcile();
   Task<Result<>> ensure_proxy();
   void reset_proxy_state();
-  Task<Result<>> update_local_ports();
-  void update_trusted_cas();
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();
   Task<Result<>> configure_proxy();
@@ -107,8 +106,7 @@ class NodeIngress {
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.
   bool lacks_routes_ = false;  // The proxy is that of an earlier daemon, whose routes could not be restored.
   std::optional<bool> has_local_ports_;  // Whether the node roams. It is unset until there are any tables.
-  std::string trusted_cas_;              // The host's, while a route verifies a server's certificate.
-  MonoTime next_ca_check_at_;
+  TrustedCas trusted_cas_;
   RouteTargets targets_;
   ServerAddresses addresses_;
   std::vector<uint32_t> applied_routes_;  // See IngressStatus.

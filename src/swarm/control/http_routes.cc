@@ -11,6 +11,7 @@
 #include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/spec/feature_gates.h"
 
 namespace panal::control {
 
@@ -140,6 +141,8 @@ Result<std::vector<std::string>> check_service_routes(const Store& store, const 
                                                       std::optional<uint16_t> image_port) {
   if (const auto checked = check_route_limits(store, spec, current); !checked)
     return invalid_argument(checked.error().message);
+  for (const auto& [key, value] : routing_labels(spec.labels, store.cluster.ingress))
+    if (value.contains("https+insecure://")) TRYV(check_nodes_are_current(store, "https+insecure://"));
   RouteReview review = review_spec_routes(store, spec, current ? current->meta.id : "", image_port);
   review_label_keys(spec, review);
   review_container_labels(spec, current, review);

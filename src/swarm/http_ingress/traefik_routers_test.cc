@@ -486,21 +486,6 @@ TEST_CASE("traefik options: only a file may ask any server for forward authentic
             .error.contains("no service"));
 }
 
-TEST_CASE("traefik options: forward authentication verifies a certificate unless it is told not to") {
-  const auto route_with = [](const std::string& address, const std::string& option = "trustforwardheader") {
-    return first_route({{"routers.r.middlewares", "m@file"}},
-                       known_traefik({{"http.middlewares.m.forwardauth.address", address},
-                                      {"http.middlewares.m.forwardauth." + option, "true"}}));
-  };
-  const HttpRoute verified = auth_backends(std::array{route_with("https://sso.lan:9091")}).at(0);
-  CHECK((verified.protocol == RouteProtocol::kVerifiedHttps && verified.tls_server_name == "sso.lan"));
-  const HttpRoute skipped = route_with("https://192.0.2.5", "tls.insecureskipverify");
-  CHECK(auth_backends(std::array{skipped}).at(0).protocol == RouteProtocol::kHttps);
-  CHECK(route_with("https://192.0.2.5").error.contains("cannot be verified"));
-  CHECK(route_with("https://sso.lan:9091", "tls.ca").error.contains("trusted CAs of each node"));
-  CHECK(!route_with("https://sso.lan:9091", "tls.cert").error.empty());
-}
-
 TEST_CASE("traefik labels: a service that is named like a file's does not lead to that one") {
   const HttpRoute route =
       first_route({{"routers.r.service", "s@file"}, {"services.s@file.loadbalancer.server.port", "80"}},

@@ -4,6 +4,7 @@
 
 #include "base/version.h"
 #include "model/release.h"
+#include "swarm/control/http_routes.h"
 #include "swarm/control/nodes.h"
 #include "swarm/testing/fake_cluster_test.h"
 
@@ -26,6 +27,18 @@ TEST_CASE("upgrades: a new feature is refused until all nodes are current") {
   const Release own = parse_release(kVersion);
   set_release(c, "pi", fmt::format("{}.{}.0", own[0], own[1]));
   CHECK(check_nodes_are_current(c.store, "moves").has_value());
+}
+
+TEST_CASE("upgrades: a route skips the verification of its authentication server only on current nodes") {
+  test::Cluster c;
+  ServiceSpec spec;
+  spec.name = "sso";
+  spec.labels["panal.ingress"] = "a.org port=80 forward-auth=https+insecure://sso";
+  spec.task.joins_http_network = true;
+  set_release(c, "pi", "0.22.1");
+  CHECK(control::check_service_routes(c.store, spec, nullptr).error().code == Code::kUnsupported);
+  set_release(c, "pi", kVersion);
+  CHECK(control::check_service_routes(c.store, spec, nullptr).has_value());
 }
 
 TEST_CASE("upgrades: no node that joins takes the swarm back") {
