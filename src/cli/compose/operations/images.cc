@@ -318,9 +318,15 @@ class ImageProvider {
   }
 
   Result<ResolvedImages> resolve(const std::string& name) {
-    const bool is_pinned = options_.pinned.contains(name);
-    TRY(const LocalImage own, inspect(is_pinned ? options_.pinned.at(name) : service_image(project_, name)));
-    ResolvedImages out{.id = is_pinned ? options_.pinned.at(name) : own.id};
+    LocalImage own;
+    ResolvedImages out;
+    if (options_.pinned.contains(name)) {
+      out.id = options_.pinned.at(name);
+      own = inspect(out.id).value_or(LocalImage());  // A dry run has no ID for an image that it would build.
+    } else {
+      TRY(own, inspect(service_image(project_, name)));
+      out.id = own.id;
+    }
     out.manifest_digest = find_manifest_digest(own, service(name).text_of("platform"));
     for (const YamlNode& mount : field_or_empty(service(name), "volumes").items) {
       if (mount.text_of("type") != "image") continue;
