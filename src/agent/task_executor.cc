@@ -162,30 +162,6 @@ Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments,
 
 // ---- Preparing a task
 
-Task<Result<std::string>> TaskExecutor::prepare(ClusterTask task) {
-  const std::string& id = task.meta.id;
-  // The container may already exist, for example after a daemon restart.
-  for (const auto& [container_id, live] : deps_.containers.all())
-    if (task_id_of(live->record) == id) co_return container_id;
-  if (interrupted_) co_return agent_is_stopping();
-
-  const auto cancel = std::make_shared<CancelToken>();
-  pulls_[id] = cancel;
-  const auto image_id = co_await deps_.images.ensure(task.spec.container.image, task.registry_auth, cancel);
-  pulls_.erase(id);
-  if (!image_id) co_return fail(image_id.error());
-
-  CO_TRYV(co_await cluster_networks_.prepare_task(task));
-  auto container_id = co_await create_container(task);
-  // create_container() may have written the task's secrets before it failed.
-  if (!container_id) secrets_.remove(id);
-  co_return container_id;
-}
-
-void TaskExecutor::cancel_prepare(const std::string& task_id) {
-  if (const auto it = pulls_.find(task_id); it != pulls_.end()) it->second->cancel();
-}
-
 // Returns an endpoint that has only the driver options from the task's spec for this network. The spec may
 // name a network by its ID or by its name.
 static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, const std::string& name) {
@@ -268,16 +244,42 @@ static Task<Result<std::map<std::string, Endpoint>>> make_endpoints(Networks& ne
   co_return endpoints;
 }
 
-Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
-  TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
-  CO_TRYV(deps_.devices.admit(container.host, container.config));
-  CO_TRYV(co_await confine_mounts(deps_.containers.volumes(), task.spec, container.host.mounts));
-  CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
-  CO_TRY(auto endpoints, co_await make_endpoints(deps_.networks, task, container.host));
-  CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
-                                                              std::move(container.host), std::move(endpoints),
-                                                              ContainerOrigin::kSwarm));
+static Task<Result<std::string>> create_task_container(const TaskExecutor::Deps& deps,
+                                                       const NodeTables& tables, TaskSecrets& secrets,
+                                                       const ClusterTask& task) {
+  TaskContainer container = make_task_container(task, tables.node_id, deps.description);
+  CO_TRYV(deps.devices.admit(container.host, container.config));
+  CO_TRYV(co_await confine_mounts(deps.containers.volumes(), task.spec, container.host.mounts));
+  CO_TRYV(secrets.write(task, {task, tables.node_id, deps.description}, tables.assignments, container));
+  CO_TRY(auto endpoints, co_await make_endpoints(deps.networks, task, container.host));
+  CO_TRY(const auto created, co_await deps.containers.create(container.name, std::move(container.config),
+                                                             std::move(container.host), std::move(endpoints),
+                                                             ContainerOrigin::kSwarm));
   co_return created.id;
+}
+
+Task<Result<std::string>> TaskExecutor::prepare(ClusterTask task) {
+  const std::string& id = task.meta.id;
+  // The container may already exist, for example after a daemon restart.
+  for (const auto& [container_id, live] : deps_.containers.all())
+    if (task_id_of(live->record) == id) co_return container_id;
+  if (interrupted_) co_return agent_is_stopping();
+
+  const auto cancel = std::make_shared<CancelToken>();
+  pulls_[id] = cancel;
+  const auto image_id = co_await deps_.images.ensure(task.spec.container.image, task.registry_auth, cancel);
+  pulls_.erase(id);
+  if (!image_id) co_return fail(image_id.error());
+
+  CO_TRYV(co_await cluster_networks_.prepare_task(task));
+  auto container_id = co_await create_task_container(deps_, tables_, secrets_, task);
+  // It may have written the task's secrets before it failed.
+  if (!container_id) secrets_.remove(id);
+  co_return container_id;
+}
+
+void TaskExecutor::cancel_prepare(const std::string& task_id) {
+  if (const auto it = pulls_.find(task_id); it != pulls_.end()) it->second->cancel();
 }
 
 // ---- Running a task

@@ -70,7 +70,6 @@ class TaskExecutor final : public Executor {
 
  private:
   Task<Result<>> apply_routed_tables(const Assignments& assignments, std::string data_address);
-  Task<Result<std::string>> create_container(const ClusterTask& task);
 
   Deps deps_;
   // An outer address is one of the host itself, as opposed to the node's address inside the WireGuard tunnel.
