@@ -104,7 +104,7 @@ void HostRules::stop() {
 
 // Replaces the table "inet engine", and adds all remembered elements to it again.
 Task<Result<>> HostRules::load_engine_rules() {
-  CO_TRYV(co_await load(nft::engine_table()));
+  CO_TRYV(co_await watch_->load(nft::engine_table()));
   auto work = [elements = elements_] { return add_elements(elements); };
   co_return co_await blocking(loop_, work);
 }
@@ -113,13 +113,21 @@ Task<Result<>> HostRules::load_engine_rules() {
 Task<bool> HostRules::ensure_isolation_rules() {
   auto lock = co_await mutex_.lock(loop_);
   if (watch_->has_table(kIsolationTable)) co_return true;
-  const auto loaded = co_await load(nft::isolation_table());
+  const auto loaded = co_await watch_->load(nft::isolation_table());
   if (loaded)
     watch_->add_table(kIsolationTable);
   else
     log::warn("failed to load the bridge rules for networks with icc=false",
               {{"error", loaded.error().message}});
   co_return loaded.has_value();
+}
+
+Task<Result<>> HostRules::load(std::string ruleset) {
+  auto loaded = co_await watch_->load(std::move(ruleset));
+  // The watch misses a flush of the ruleset that coincides with a load.
+  if (!co_await blocking(loop_, [] { return nft::table_exists(kEngineTable); }))
+    CO_TRYV(co_await repair_tables());
+  co_return loaded;
 }
 
 void HostRules::watch_table(const nft::TableName& table, Repair repair) {
@@ -133,7 +141,7 @@ void HostRules::unwatch_table(const nft::TableName& table) {
 }
 
 Task<Result<>> HostRules::repair_tables() {
-  if (watch_->has_table(kIsolationTable)) CO_TRYV(co_await load(nft::isolation_table()));
+  if (watch_->has_table(kIsolationTable)) CO_TRYV(co_await watch_->load(nft::isolation_table()));
   CO_TRYV(co_await load_engine_rules());
   for (const auto& [table, repair] : other_tables_) CO_TRYV(co_await repair());
   co_return Result<>{};

@@ -33,7 +33,7 @@ class HostRules {
 
   using Repair = std::function<Task<Result<>>()>;
   AsyncMutex& mutex() { return mutex_; }
-  Task<Result<>> load(std::string ruleset) { return watch_->load(std::move(ruleset)); }
+  Task<Result<>> load(std::string ruleset);
   // `repair` runs with the mutex held, after any of the host's tables was changed.
   void watch_table(const nft::TableName& table, Repair repair);
   void unwatch_table(const nft::TableName& table);

@@ -33,7 +33,8 @@ Task<Result<>> LinuxPacketFilters::set_local_ports(PortOwner owner, HostPortSet 
   } else {
     const std::string table = nft::local_ports_table(name.second, ports);
     host_rules_.watch_table(name, [this, table] { return host_rules_.load(table); });
-    CO_TRYV(co_await host_rules_.load(table));
+    const auto is_current = [&] { return nft::table_comment(name) == nft::version_comment_of(table); };
+    if (!co_await blocking(loop_, is_current)) CO_TRYV(co_await host_rules_.load(table));
   }
   local_ports_[owner] = std::move(ports);
   co_return Result<>{};
