@@ -5,9 +5,9 @@
 #include "base/log.h"
 #include "network/ipv4.h"
 #include "swarm/allocator/ipv6_pool.h"
+#include "swarm/local_ports.h"
 #include "swarm/mesh_service.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/local_ports.h"
 
 namespace panal {
 

@@ -11,8 +11,8 @@
 #include "model/loopback_ports.h"
 #include "model/release.h"
 #include "swarm/http_ingress/sources.h"
+#include "swarm/local_ports.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/local_ports.h"
 
 namespace panal {
 

@@ -3,8 +3,8 @@
 #include "model/cluster_json.h"
 #include "model/cluster_volume_json.h"
 #include "swarm/assignments.h"
+#include "swarm/local_ports.h"
 #include "swarm/spec/closed_ports.h"
-#include "swarm/spec/local_ports.h"
 
 namespace panal {
 

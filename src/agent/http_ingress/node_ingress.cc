@@ -10,7 +10,7 @@
 #include "swarm/http_ingress/traefik_instance.h"
 #include "swarm/http_ingress/upstreams.h"
 #include "swarm/http_ingress/values.h"
-#include "swarm/spec/local_ports.h"
+#include "swarm/local_ports.h"
 #include "swarm/verdict/container_verdict.h"
 
 namespace panal {

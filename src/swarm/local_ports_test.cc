@@ -1,4 +1,4 @@
-#include "swarm/spec/local_ports.h"
+#include "swarm/local_ports.h"
 
 #include <doctest/doctest.h>
 
