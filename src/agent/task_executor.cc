@@ -300,8 +300,8 @@ static Executor::Exit exit_of(const Container& container) {
     return {code, "task: the container was restarted manually", FailureCause::kRestarted};
   if (container.state.oom_killed && code != 0)
     return {code, "task: " + describe_exit_code(code) + ": out of memory", FailureCause::kOutOfMemory};
-  const bool was_stopped =
-      container.state.interrupted || (container.desired_state == DesiredState::kStopped && code == 0);
+  const bool was_stopped = container.state.interrupted || container.state.was_lost ||
+                           (container.desired_state == DesiredState::kStopped && code == 0);
   return {code, "", was_stopped ? FailureCause::kStopped : FailureCause::kNone};
 }
 
