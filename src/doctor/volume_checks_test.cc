@@ -1,6 +1,7 @@
 #include "doctor/volume_checks.h"
 
 #include "doctor/node_checks.h"
+#include "swarm/testing/leaving_data_test.h"
 #include "swarm/testing/volume_cluster_test.h"
 
 namespace panal {
@@ -160,7 +161,7 @@ TEST_CASE("doctor: left data is reported until it is dismissed") {
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   c.set_availability("a", Availability::kActive);
   SUBCASE("by the first task") {}
   SUBCASE("after an update") {
@@ -190,12 +191,12 @@ TEST_CASE("doctor: every service that has left a copy returns to it") {
   c.add_service(side);
   c.settle();
   c.set_availability("a", Availability::kDrain);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   c.set_availability("a", Availability::kActive);
   CHECK(c.check().problems.at(0).commands.size() == 5);
   c.spec.task.placement.constraints = {"node.hostname==a"};
   c.update(db, c.spec);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   bool is_reported = false;
   const DoctorReport report = c.check();
   for (const Problem& problem : report.problems)
@@ -226,11 +227,11 @@ TEST_CASE("doctor: after a return to the data, the first advice is to dismiss th
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   c.set_availability("a", Availability::kActive);
   c.spec.task.placement.constraints = {"node.hostname==a"};
   c.update(c.service().meta.id, c.spec);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   REQUIRE(c.check().problems.size() == 1);
   CHECK(c.check().problems[0].message.starts_with("Service db uses volume data on a, without"));
   CHECK(c.check().problems[0].commands.at(0).starts_with("panal volume dismiss data "));
@@ -243,7 +244,7 @@ TEST_CASE("doctor: data that was left on a node of the same name may be in use")
   CheckedVolume c;
   c.deploy_with_local_volume();
   c.set_availability("a", Availability::kDrain);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   for (auto& [id, node] : c.store.nodes) node.description.hostname = "restored";
   const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("keep the volume"));

@@ -221,6 +221,13 @@ void Scenario::judge_deployments(std::vector<std::string>& steps) {
   raft.compare_stores();
 }
 
+void print_failure(SimWorld& world, Scenario& scenario, bool has_printed_trace) {
+  if (!has_printed_trace) print_trace(world);
+  std::fprintf(stderr, "%s%s%s", world.describe().c_str(),
+               describe(world, scenario.raft.store_checker().store()).c_str(),
+               scenario.alerts.describe().c_str());
+}
+
 Outcome run(uint64_t seed, bool verbose, bool only_deployments) {
   const ClusterShape shape = only_deployments ? draw_small_shape(Random(seed)) : draw_shape(Random(seed));
   SimWorld world(seed, shape, verbose);
@@ -286,12 +293,7 @@ Outcome run(uint64_t seed, bool verbose, bool only_deployments) {
   out.leaders = scenario.raft.leader_count();
   out.snapshot_starts = world.snapshot_starts;
   out.installs = world.installs;
-  if (!out.violation.empty()) {
-    if (!verbose) print_trace(world);
-    std::fprintf(stderr, "%s%s%s", world.describe().c_str(),
-                 describe(world, scenario.raft.store_checker().store()).c_str(),
-                 scenario.alerts.describe().c_str());
-  }
+  if (!out.violation.empty()) print_failure(world, scenario, verbose);
   return out;
 }
 

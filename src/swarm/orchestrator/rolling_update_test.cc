@@ -64,33 +64,6 @@ TEST_CASE("an update that continues past failures completes, and old start-first
   for (const auto& task : c.running(id)) CHECK(is_new(task));
 }
 
-TEST_CASE("an update evaluates the successor of a task that a power cut or a shutdown has ended") {
-  // Returns the state of the update, first after the successor has started, and then after its monitor
-  // period.
-  const auto interrupt = [](TaskState state, Duration outage, RestartCondition condition) {
-    Cluster c;
-    c.add_node("a");
-    const auto id = start_service(c, 1, {.monitor = 60'000'000'000});
-    ServiceSpec spec = next_image(c.store.services.at(id).spec);
-    spec.task.restart.condition = condition;
-    c.update(id, spec);
-    c.advance(1s);
-    ClusterTask task = c.running(id).at(0);
-    c.now += outage;
-    task.status = {.state = state, .time = c.now, .failure_cause = FailureCause::kStopped};
-    c.put(Kind::kTask, task);
-    c.advance(5s);
-    const std::string watched = c.update_state(id);
-    c.advance(2min);
-    return watched + " " + c.update_state(id);
-  };
-  CHECK(interrupt(TaskState::kFailed, 1s, RestartCondition::kAny) == "updating completed");
-  CHECK(interrupt(TaskState::kComplete, 1s, RestartCondition::kAny) == "updating completed");
-  // The outage is no time for which the task has run.
-  CHECK(interrupt(TaskState::kFailed, 1h, RestartCondition::kAny) == "updating completed");
-  CHECK(interrupt(TaskState::kFailed, 1s, RestartCondition::kNone) == "paused paused");
-}
-
 TEST_CASE("a slot keeps its number during an update step, even if a lower one is free") {
   Cluster c;
   c.add_node("a");

@@ -2,7 +2,7 @@
 #include "model/stack.h"
 #include "swarm/scheduler/volume_warnings.h"
 #include "swarm/spec/local_volumes.h"
-#include "swarm/testing/fake_cluster_test.h"
+#include "swarm/testing/leaving_data_test.h"
 #include "swarm/verdict/reported_facts.h"
 
 namespace panal {
@@ -71,7 +71,7 @@ TEST_CASE("shared volumes: the services start on one node, and leave it together
   c.set_availability(*c.used_nodes().begin(), Availability::kDrain);
   c.advance(1min);
   CHECK(c.running("").empty());
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   CHECK(c.used_nodes().size() == 1);
 }
 

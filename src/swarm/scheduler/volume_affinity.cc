@@ -147,14 +147,26 @@ void LocalVolumePlacement::add_bind_mount_locations(const Service& service) {
     }
 }
 
+// Whether the task's constraints exclude the location, and allow only nodes that have data of that name.
+static bool is_pinned_to_other_data(const Store& store, const ClusterTask& task,
+                                    const VolumeLocation& location, const std::set<std::string>& holders) {
+  if (holders.size() < 2 || satisfies_constraints(task.spec, *location.node)) return false;
+  return std::ranges::all_of(store.nodes, [&](const auto& entry) {
+    return holders.contains(entry.first) || !satisfies_constraints(task.spec, entry.second);
+  });
+}
+
 // A job works on the data of other services. The data of an earlier service with the same name counts while
-// its node reports it, because the record also outlives the volume.
+// its node reports it, because the record also outlives the volume, unless a user has pinned the new service
+// to other data.
 bool LocalVolumePlacement::is_own_data(const VolumeLocation& location, const Service& service) const {
   if (is_job(service.spec.mode) || location.service != service.spec.name || location.record_index == 0)
     return false;
   if (location.record_index >= service.meta.create_index) return true;
-  return location.node && draft_.reported_volumes &&
-         draft_.reported_volumes->nodes_with_data(location.volume).contains(location.node->meta.id);
+  if (!location.node || !draft_.reported_volumes) return false;
+  const std::set<std::string>& holders = draft_.reported_volumes->nodes_with_data(location.volume);
+  return holders.contains(location.node->meta.id) &&
+         !is_pinned_to_other_data(draft_.base, task_, location, holders);
 }
 
 // Whether the recorded node is known to have no data. A report may lag behind a task that still runs there.

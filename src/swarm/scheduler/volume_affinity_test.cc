@@ -4,7 +4,7 @@
 
 #include "swarm/scheduler/left_data_advice.h"
 #include "swarm/scheduler/volume_warnings.h"
-#include "swarm/testing/fake_cluster_test.h"
+#include "swarm/testing/leaving_data_test.h"
 
 namespace panal {
 namespace {
@@ -124,7 +124,7 @@ TEST_CASE(
     "volume affinity: a task that has to leave its data gets a warning, and then stays on its new node") {
   Fixture f;
   f.set_availability("a", Availability::kDrain);
-  f.settle_leaving_data();
+  test::settle_leaving_data(f);
   const std::string node = f.node_of(f.id);
   CHECK(f.warning() == "data left on a: volume data is empty or outdated on this node");
   CHECK(f.store.nodes.at("a").local_volumes.empty());
@@ -145,14 +145,14 @@ TEST_CASE("volume affinity: each node with earlier data stays on record") {
   };
   f.set_availability("c", Availability::kPause);
   f.set_availability("a", Availability::kDrain);
-  f.settle_leaving_data();
+  test::settle_leaving_data(f);
   f.set_availability("c", Availability::kActive);
   f.set_availability("b", Availability::kDrain);
-  f.settle_leaving_data();
+  test::settle_leaving_data(f);
   CHECK(left() == "ab");
   f.set_availability("a", Availability::kActive);
   f.set_availability("c", Availability::kDrain);
-  f.settle_leaving_data();
+  test::settle_leaving_data(f);
   CHECK(left() == "bc");
   f.remove_node("b");
   CHECK(left() == "c");
@@ -292,7 +292,7 @@ TEST_CASE("volume affinity: a waiting task returns to its data") {
 TEST_CASE("volume affinity: data is no longer missing once it is dismissed or used again") {
   Fixture f;
   f.set_availability("a", Availability::kDrain);
-  f.settle_leaving_data();
+  test::settle_leaving_data(f);
   f.set_availability("a", Availability::kActive);
   f.replace_task();
   CHECK(describe_missing_data(f.store, *f.store.service(f.id)) ==
@@ -355,7 +355,7 @@ TEST_CASE("volume affinity: a task that prefers its node waits if that is expect
   }
   SUBCASE("the user drains it") {
     f.set_availability("a", Availability::kDrain);
-    f.settle_leaving_data();
+    test::settle_leaving_data(f);
     CHECK(f.warning().starts_with("data left on a"));
   }
 }
@@ -385,7 +385,7 @@ TEST_CASE("volume affinity: the records of an older release's services come from
     f.settle();
     CHECK(f.pending_error().starts_with("waiting for a"));
     f.set_availability("a", Availability::kDrain);
-    f.settle_leaving_data();
+    test::settle_leaving_data(f);
     CHECK(f.warning().starts_with("data left on a"));
   }
   CHECK(find_local_volume(f.store, "data", "db").value().hostname == f.node_of(f.id));

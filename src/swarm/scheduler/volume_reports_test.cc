@@ -1,7 +1,7 @@
 // Tests that a new service finds or reports the data that the nodes already have in its `local` volumes.
 #include "swarm/scheduler/left_data_advice.h"
 #include "swarm/scheduler/local_volume_records.h"
-#include "swarm/testing/fake_cluster_test.h"
+#include "swarm/testing/leaving_data_test.h"
 #include "swarm/verdict/reported_facts.h"
 
 namespace panal {
@@ -155,6 +155,16 @@ TEST_CASE("volume affinity: a service that is deployed again stays with its data
   CHECK(c.running(id).size() == 1);
 }
 
+TEST_CASE("volume affinity: a service that is deployed again may be pinned to other data of that name") {
+  ReportingCluster c;
+  c.report("c", {"data"});
+  c.remove(Kind::kService, c.deploy().service_id);
+  c.settle();
+  c.report("a", {"data"});
+  c.spec.task.placement.constraints = {"node.hostname==a"};
+  CHECK(c.deploy().node_id == "a");
+}
+
 TEST_CASE("volume affinity: a machine that joins again gets the task only with its data") {
   ReportingCluster c;
   c.report("c", {"data"});
@@ -214,7 +224,7 @@ TEST_CASE("volume affinity: a job runs on the data, and leaves the record to the
   CHECK(c.tasks(id, [](const ClusterTask&) { return true; }).at(0).node_id == "c");
   CHECK(c.deploy().node_id == "c");
   c.set_availability("c", Availability::kDrain);
-  c.settle_leaving_data();
+  test::settle_leaving_data(c);
   CHECK(find_left_data(c.store).at(0).node_id == "c");
 }
 

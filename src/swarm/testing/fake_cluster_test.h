@@ -11,7 +11,6 @@
 #include "swarm/planner.h"
 #include "swarm/policy/policy_runner.h"
 #include "swarm/scheduler/scheduler.h"
-#include "swarm/spec/local_volumes.h"
 #include "swarm/testing/fake_agent_test.h"
 #include "swarm/testing/seeded_entropy_test.h"
 #include "swarm/testing/status_texts_test.h"
@@ -128,16 +127,6 @@ class Cluster {
     Node node = store.nodes.at(id);
     node.spec.availability = availability;
     put(Kind::kNode, node);
-  }
-  // Settles while the swarm's label lets single replicas start without their data.
-  void settle_leaving_data() {
-    ClusterSettings next = store.cluster;
-    next.labels[kVolumeAffinityLabel] = "preferred";
-    put(Kind::kCluster, next);
-    settle();
-    next = store.cluster;
-    next.labels.erase(kVolumeAffinityLabel);
-    put(Kind::kCluster, next);
   }
   void set_state(const std::string& id, NodeState state) {
     Node node = store.nodes.at(id);

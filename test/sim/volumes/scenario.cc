@@ -8,6 +8,7 @@
 #include "model/cluster_state.h"
 #include "sim/volumes/commands.h"
 #include "sim/volumes/redundancy.h"
+#include "sim/volumes/removed_primary.h"
 #include "sim/volumes/workload.h"
 
 namespace panal::volume_sim {
@@ -20,8 +21,6 @@ static constexpr Duration kQuietTime = 11s;        // longer than any snapshot i
 static constexpr Duration kUpgradeDowntime = 22s;  // longer than a lease and its margin
 // The longest interval of the workload, and a snapshot and a transfer in which every disk call is slow.
 static constexpr Duration kMaxLag = 20s;
-// A lease and its margin, after an election if the primary was also the leader.
-static constexpr Duration kFailoverTimeout = 40s;
 
 namespace {
 
@@ -73,7 +72,8 @@ class Scenario {
       check_restore_after_damage();
     if (random_.chance(0.3)) return check_removal();
     check_lag_after_export();
-    check_removed_primary();
+    if (find_replicated_primary() && checker_.removed_nodes.empty())
+      remove_primary_after_failover(world_, faults_, workload_, [this] { write_for(kMaxLag); });
   }
 
   const sim::SimWorld& world() const { return world_; }
@@ -399,33 +399,6 @@ class Scenario {
       return world_.violate("a current replica seems older than a backup");
     write_for(kWriteInterval);
     if (world_.run_until(seems_older, kQuietTime)) world_.violate("a write has turned idle time into lag");
-  }
-
-  // One replica gets ahead of the other, and misses the failover to that one. When the new primary is removed
-  // by force, only the diverged replica is left. The swarm does not recover from this.
-  void check_removed_primary() {
-    const Host* first = find_replicated_primary();
-    if (!first || !checker_.removed_nodes.empty()) return;
-    const ClusterVolume volume = store().volumes.begin()->second;
-    if (volume.replicas.size() != 2 || world_.shape.managers > 1) return;
-    const int behind = host_of(volume.replicas[0]).index, ahead = host_of(volume.replicas[1]).index;
-    const auto is_manager = [this](int node) { return world_.node(node).role() == NodeRole::kManager; };
-    if (is_manager(first->index) || is_manager(behind) || is_manager(ahead)) return;
-
-    faults_.cut_power(behind);
-    write_for(kMaxLag);
-    faults_.cut_power(first->index);
-    faults_.cut_power(ahead);
-    faults_.start(behind);
-    world_.run_for(kFailoverTimeout);
-    workload_.fail_over(volume.name);
-    world_.run_for(kFailoverTimeout);
-    if (!world_.leader() || store().volume(volume.meta.id)->primary != volume.replicas[0]) return;
-    faults_.cut_power(behind);
-    workload_.remove_node(behind);
-    world_.run_for(kFailoverTimeout);  // Its lease expires.
-    faults_.start(ahead);
-    world_.run_for(kFailoverTimeout);
   }
 
   void check_removal() {
