@@ -288,6 +288,7 @@ TEST_CASE("verdict: a service that has left its local data behind does not work"
   c.advance(1min);
   c.add_node("b");
   CHECK(c.verdict() == "working/");
+  spec.labels["panal.volume-affinity"] = "preferred";
   spec.task.placement.constraints = {"node.hostname==b"};
   c.update(id, spec);
   c.advance(1min);

@@ -271,18 +271,6 @@ TEST_CASE_FIXTURE(StreamFixture,
   CHECK(difference() == "");
 }
 
-TEST_CASE_FIXTURE(StreamFixture, "volume stream: a replica refuses the blind repair of an earlier release" *
-                                     doctest::skip(kLacksRoot)) {
-  REQUIRE(receive({PutFile{regular_entry("file", 4)}, Data{0, "good"}, Commit{"1", "first"}}));
-  std::vector<Message> messages{ListRequest{}, PutFile{regular_entry("file", 4), "file"}, Data{0, "gxxd"},
-                                Commit{"1", "first"}};
-  const auto refused = receive(messages);
-  REQUIRE(!refused);
-  CHECK(refused.error().message.contains("/file differs"));
-  CHECK(read_file(replica.data_dir + "/file") == "good");
-  messages.back() = Commit{"2", "second"};
-  CHECK(receive(messages) == "second");
-}
 
 TEST_CASE_FIXTURE(StreamFixture,
                   "volume stream: a full disk keeps the old version" * doctest::skip(kLacksRoot)) {

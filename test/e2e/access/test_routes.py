@@ -27,7 +27,7 @@ OPEN_ROUTES = {
         /panal/projects/{}/source /panal/projects/{}/start /panal/projects/{}/stop
         DELETE /configs/{} /images/{*} /networks/{} /panal/stacks/{}/queue/{} /secrets/{} /services/{}""",
     "control": """GET /containers/{}/archive /containers/{}/attach/ws /containers/{}/changes /containers/{}/export /containers/{}/top /exec/{}/json /exec/{}/ws
-        /volumes/{}/backup HEAD /containers/{}/archive PUT /containers/{}/archive
+        HEAD /containers/{}/archive PUT /containers/{}/archive
         POST /containers/{}/attach /containers/{}/exec /containers/{}/kill /containers/{}/pause /containers/{}/resize /containers/{}/restart /containers/{}/stop
         /containers/{}/unpause /exec/{}/resize /exec/{}/start /panal/volumes/{}/backup /volumes/{}/restore /volumes/{}/snapshots
         DELETE /volumes/{} /volumes/{}/snapshots/{}""",
