@@ -7,6 +7,7 @@
 #include "base/shell_words.h"
 #include "model/cluster_state.h"
 #include "recovery/restore/succession.h"
+#include "swarm/scheduler/left_data_advice.h"
 #include "swarm/spec/held_tasks.h"
 
 namespace panal {
@@ -109,7 +110,20 @@ static void check_former_nodes(const RestoreState& restore, const Store& store, 
   }
 }
 
-static Problem describe_newer_data(const RestoreItem& entry) {
+static void add_commands_to_return(const RestoreItem& entry, const Store& store, Problem& problem) {
+  const auto returned = std::ranges::find_if(store.nodes, [&entry](const auto& node) {
+    return node.second.state == NodeState::kReady && display_name(node.second) == entry.newer_data_on;
+  });
+  if (returned == store.nodes.end()) return;
+  for (const BackupOwner& owner : entry.item.owners) {
+    if (owner.slot != 0) continue;
+    for (const std::string& id : store.indexes.services_by_name(owner.service))
+      std::ranges::move(commands_to_return(store, *store.service(id), returned->second),
+                        std::back_inserter(problem.commands));
+  }
+}
+
+static Problem describe_newer_data(const RestoreItem& entry, const Store* store) {
   const std::string node = shell_quote(entry.newer_data_on);
   Problem problem{
       .kind = ProblemKind::kRestoreNewerData,
@@ -121,10 +135,7 @@ static Problem describe_newer_data(const RestoreItem& entry) {
       .object = "backups/" + entry.item.id};
   if (entry.item.is_per_node()) {
     problem.fix += "move the services there.";
-    for (const BackupOwner& owner : entry.item.owners)
-      if (!owner.service.empty() && owner.slot == 0)
-        problem.commands.push_back(fmt::format("panal service update --constraint-add node.hostname=={} {}",
-                                               node, shell_quote(owner.service)));
+    if (store) add_commands_to_return(entry, *store, problem);
   } else {
     problem.fix += fmt::format(
         "remove the services, run `panal volume rm {0}` and `panal volume adopt --node {1} {0}`, and deploy "
@@ -153,7 +164,7 @@ void check_restore(const RestoreState& restore, const Store* store, DoctorReport
       if (is_incomplete && problem.kind == ProblemKind::kProjectChanged)
         problem.fix.insert(0, "First provide the data that a container waits for in `panal backup status`. ");
   for (const RestoreItem& entry : restore.items)
-    if (!entry.newer_data_on.empty()) report.problems.push_back(describe_newer_data(entry));
+    if (!entry.newer_data_on.empty()) report.problems.push_back(describe_newer_data(entry, store));
 }
 
 }  // namespace panal

@@ -142,8 +142,8 @@ class DisasterTest(RecoveryCase):
         self.assertEqual(self.seen("wiki", 3), "wiki")
         self.panal("swarm", "leave", node=2).check()
         self.cluster.join(2, "worker", through=3)
-        [command] = self.wait(lambda: self.problems(3).get("restore-newer-data"), "doctor names both copies")["Commands"]
-        self.panal(*command.split()[1:], "--detach", node=3).check()
+        for command in self.wait(lambda: self.problems(3).get("restore-newer-data"), "doctor names both copies")["Commands"]:
+            self.panal(*command.split()[1:], node=3).check()
         self.assertEqual(self.seen("wiki", 2), "newer")
 
     def test_all_machines(self):

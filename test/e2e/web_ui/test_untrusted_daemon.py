@@ -13,7 +13,7 @@ class MockDaemon(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        body = b"from the daemon"
+        body = b'{"Components": [{"Name": "Panal", "Version": "0.22.0"}]}' if self.path.endswith("/version") else b"from the daemon"
         self.send_response(307 if self.path == "/moved" else 200)
         self.send_header("Location", "/lab")
         self.send_header("Connection", "keep-alive")
