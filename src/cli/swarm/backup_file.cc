@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "cli/terminal/terminal.h"

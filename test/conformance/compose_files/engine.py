@@ -43,7 +43,7 @@ class MemoryEngine:
         if kind == "_ping":
             return Reply(200, b"OK", {"Api-Version": API_VERSION, "Ostype": "linux"})
         if kind == "version":
-            components = [{"Name": "Panal", "Version": "0.12.0"}] if self.is_swarm else []  # Loopback ports of services need it.
+            components = [{"Name": "Panal", "Version": "0.22.0"}] if self.is_swarm else []  # Loopback ports of services need it.
             return Reply(200, {"ApiVersion": API_VERSION, "MinAPIVersion": "1.24", "Version": "28.5.2", "Os": "linux", "Arch": "amd64", "Components": components})
         if kind == "info":
             return Reply(200, {"OSType": "linux", "Swarm": {"LocalNodeState": "active" if self.is_swarm else "inactive", "ControlAvailable": self.is_swarm}})

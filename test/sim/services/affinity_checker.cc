@@ -4,6 +4,7 @@
 
 #include "model/cluster_state.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal::sim {
 
