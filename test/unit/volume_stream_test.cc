@@ -271,7 +271,6 @@ TEST_CASE_FIXTURE(StreamFixture,
   CHECK(difference() == "");
 }
 
-
 TEST_CASE_FIXTURE(StreamFixture,
                   "volume stream: a full disk keeps the old version" * doctest::skip(kLacksRoot)) {
   // The mount is private to this process, so nothing remains if the process dies.
