@@ -144,7 +144,7 @@ static bool has_mesh_ports_or_routes(const Store& store) {
   return has_swarm_routes(store);
 }
 
-// Nobody has asked for this node's ports to close, so its owner may miss them.
+// The node's ports close without a request from its owner, who may miss them.
 static Problem closed_laptop(const Node& node) {
   Problem hint = problem_of_node(node, ProblemKind::kRoamingPorts);
   hint.message = fmt::format(

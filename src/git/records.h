@@ -31,7 +31,7 @@ struct Attempt {
   std::string deployment = {};
   bool is_repetition = false;     // A change of the leader has interrupted the one before it.
   std::string first_commit = {};  // Since this one, all attempts have ended with the same message.
-  // It has failed and left the stack empty, and nobody has dismissed that. The stack's history will expire.
+  // It has failed and left the stack empty, and no user has dismissed that. The stack's history will expire.
   bool is_unresolved = false;
   WallTime ended = {};
   WallTime revision_time = {};  // of the stack's revision with which it has ended

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-TEST_CASE("traefik options: forward authentication verifies a certificate unless it is told not to") {
+TEST_CASE("traefik options: forward authentication verifies a certificate unless insecureSkipVerify is set") {
   const auto route_with = [](const std::string& address, const std::string& option = "trustforwardheader") {
     const RouteSource source{.id = "app",
                              .name = "app",

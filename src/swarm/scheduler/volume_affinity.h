@@ -1,5 +1,5 @@
 // Decides how the `local` volumes and writable bind mounts of a task affect its placement: which node it
-// prefers, whether it waits for that node, and what the user is told if it starts without its data. It does
+// prefers, whether it waits for that node, and what Panal reports if it starts without its data. It does
 // no I/O. Only a label lets a task start without its service's own data.
 //
 // A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
