@@ -2,12 +2,13 @@
 
 #include <fmt/core.h>
 
+#include "client/system.h"
 #include "model/release.h"
 
 namespace panal::client {
 
 Result<bool> is_panal_daemon(const Client& client) {
-  TRY(const Json version, client.get("/version"));
+  TRY(const Json version, client.system().version());
   for (const Json& component : array_at(version, {"Components"})) {
     if (string_at(component, {"Name"}) != "Panal") continue;
     TRYV(check_peer_release("the daemon", string_at(component, {"Version"})));
