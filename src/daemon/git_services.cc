@@ -83,8 +83,9 @@ Task<Result<>> GitServices::edit(Edit change) {
 Task<GitFetchResponse> GitServices::run_fetch(GitFetchRequest request, Duration timeout,
                                               CancelToken& cancel) {
   request.private_dir = private_dir_ + "/" + api_.deps().entropy.swarm_id().substr(0, 8);
-  // Only SSH needs files, so most polls write none.
-  const bool has_files = request.repository.uses_ssh();
+  // Only SSH and the lookup of the default branch need files, so most polls write none.
+  const std::string& ref = request.repository.ref;
+  const bool has_files = request.repository.uses_ssh() || ref.empty() || ref == "HEAD";
   if (const Result<> made = has_files ? make_dirs(request.private_dir) : Result<>{}; !made)
     co_return GitFetchResponse{made.error().message};
   const auto text = co_await run_timed_job(

@@ -20,10 +20,6 @@ namespace fs = std::filesystem;
 
 constexpr size_t kMaxGitErrorBytes = 600, kFileVersionLength = 17;
 
-bool is_commit_id(const std::string& text) {
-  return (text.size() == 40 || text.size() == 64) && text.find_first_not_of("0123456789abcdef") == text.npos;
-}
-
 // Git's standard error also has advice for a person at a terminal.
 std::string summarize_git_error(const std::string& output) {
   std::vector<std::string> lines;
@@ -143,10 +139,14 @@ class RepositoryFetcher {
   // Returns the full name of the ref. As in `git clone --branch`, a branch wins over a tag.
   Task<Result<std::string>> look_up(GitCommands& git) {
     const std::string& ref = repository_.ref;
-    if (is_commit_id(ref)) co_return out_.commit = ref;
+    if (is_git_commit_id(ref)) co_return out_.commit = ref;
     std::vector<std::string> names = {ref.empty() ? "HEAD" : ref};
     if (names[0] != "HEAD" && !ref.starts_with("refs/")) names = {"refs/heads/" + ref, "refs/tags/" + ref};
-    Result<std::string> listed = co_await git.list_refs(names);
+    Result<std::string> listed;
+    if (names[0] == "HEAD" && !request_.private_dir.empty())
+      listed = co_await git.list_head(request_.private_dir + "/head");
+    else
+      listed = co_await git.list_refs(names);
     if (!listed && listed.error().code == Code::kInvalid && repository_.url.starts_with("http") &&
         request_.is_setup && request_.login.token.empty())
       listed.error().message += "; a private repository needs --token-file";
@@ -154,7 +154,7 @@ class RepositoryFetcher {
 
     std::map<std::string, std::string> commits;
     for (const std::string& line : split(*listed, '\n'))
-      if (const size_t tab = line.find('\t'); tab != line.npos && is_commit_id(line.substr(0, tab)))
+      if (const size_t tab = line.find('\t'); tab != line.npos && is_git_commit_id(line.substr(0, tab)))
         commits[line.substr(tab + 1)] = line.substr(0, tab);
     for (const std::string& name : names) {
       if (!commits.contains(name)) continue;
@@ -193,9 +193,13 @@ class RepositoryFetcher {
     if (!repository_.has_submodules) co_return Result<>{};
     const auto updated = co_await git.update_submodules();
     if (updated) co_return Result<>{};
-    co_return fail(Code::kInvalid,
-                   "cannot fetch the submodules, which ?submodules=false after the URL leaves out: " +
-                       updated.error().message);
+    std::string message = "cannot fetch the submodules, which ?submodules=false after the URL leaves out: " +
+                          updated.error().message;
+    if (options_.replaces_ssh_urls)
+      message +=
+          "; if one on another host is private or needs SSH, follow the repository's SSH URL instead, and "
+          "add the key that this prints to both repositories";
+    co_return fail(Code::kInvalid, std::move(message));
   }
 
   Result<> read_tree() {

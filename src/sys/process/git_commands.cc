@@ -9,7 +9,12 @@
 
 namespace panal {
 
-static constexpr size_t kSha256IdLength = 64, kMaxConfiguredSubmodules = 200;
+static constexpr size_t kSha1IdLength = 40, kSha256IdLength = 64, kMaxConfiguredSubmodules = 200;
+
+bool is_git_commit_id(const std::string& text) {
+  return (text.size() == kSha1IdLength || text.size() == kSha256IdLength) &&
+         text.find_first_not_of("0123456789abcdef") == text.npos;
+}
 
 GitConfig::value_type git_authorization_header(const std::string& url, const std::string& authorization) {
   return {"http." + url + ".extraHeader", "Authorization: " + authorization};
@@ -37,24 +42,33 @@ static Result<> add_git_proxy(const std::string& url, GitConfig& config) {
   return {};
 }
 
-// Returns the part of an SSH URL before its path if it names `host`, and otherwise an empty string.
-static std::string ssh_url_prefix(const std::string& url, const std::string& host) {
+// Returns the part of an SSH URL before its path, and an empty string for any other URL.
+static std::string ssh_url_prefix(const std::string& url) {
   const bool has_scheme = url.starts_with("ssh://");
   const size_t end = has_scheme ? url.find('/', url.find("//") + 2) : url.find(':');
   if (end == std::string::npos || (!has_scheme && url.contains("://"))) return "";
-  const auto server =
-      endpoint_of("https://" + authority_of((has_scheme ? "" : "ssh://") + url.substr(0, end)));
-  return server && server->host == host ? url.substr(0, end + 1) : "";
+  return url.substr(0, end + 1);
 }
 
-static void add_https_rewrites(const std::string& url, std::vector<std::string> submodule_urls,
-                               GitConfig& config) {
+// Makes git fetch each SSH URL from its host over HTTPS. On the host of `url`, that is the server of `url`.
+static Result<> add_https_rewrites(const std::string& url, std::vector<std::string> submodule_urls,
+                                   GitConfig& config) {
   const std::string host = endpoint_of(url).value_or(HostPort()).host;
   // The URLs of nested submodules are not known yet, so they get the usual forms.
   submodule_urls.insert(submodule_urls.end(), {"git@" + host + ":", "ssh://git@" + host + "/"});
-  for (const std::string& submodule : submodule_urls)
-    if (std::string prefix = ssh_url_prefix(submodule, host); !prefix.empty())
-      config.emplace_back("url." + origin_of(url) + "/.insteadOf", std::move(prefix));
+  for (const std::string& submodule : submodule_urls) {
+    const std::string prefix = ssh_url_prefix(submodule);
+    if (prefix.empty()) continue;
+    const std::string login = prefix.substr(0, prefix.size() - 1);
+    const auto server =
+        endpoint_of("https://" + authority_of(login.starts_with("ssh://") ? login : "ssh://" + login));
+    if (!server) continue;
+    const std::string name = server->host.contains(':') ? "[" + server->host + "]" : server->host;
+    const std::string origin = origin_of(server->host == host ? url : "https://" + name);
+    config.emplace_back("url." + origin + "/.insteadOf", prefix);
+    TRYV(add_git_proxy(origin, config));
+  }
+  return {};
 }
 
 Task<Result<std::string>> GitCommands::run(Words arguments, GitConfig config) {
@@ -84,7 +98,7 @@ Task<Result<std::string>> GitCommands::run_remote(Words arguments) {
     for (const std::string& url : submodule_urls_) CO_TRYV(add_git_proxy(url, config));
   }
   if (options_.replaces_ssh_urls && arguments.front() == "submodule")
-    add_https_rewrites(options_.url, submodule_urls_, config);
+    CO_TRYV(add_https_rewrites(options_.url, submodule_urls_, config));
   if (GitConfig preferred = options_.preferred_config; !preferred.empty()) {
     preferred.insert(preferred.end(), config.begin(), config.end());
     if (auto output = co_await run(arguments, std::move(preferred))) co_return output;
@@ -102,6 +116,29 @@ Task<Result<std::string>> GitCommands::list_refs(Words names) {
   arguments.insert(arguments.end(), {"--", options_.url});
   for (const std::string& name : names) arguments.insert(arguments.end(), {name, name + "^{}"});
   co_return co_await run_remote(std::move(arguments));
+}
+
+// `git ls-remote` cannot ask a server for HEAD alone, but `git fetch` can. The second refspec excludes what
+// the first selects, so git downloads no object, and only its trace has the server's response.
+Task<Result<std::string>> GitCommands::list_head(std::string directory) {
+  const std::string trace = directory + "/packets";
+  Options options = options_;
+  options.directory = directory;
+  options.environment.push_back("GIT_TRACE_PACKET=" + trace);
+  GitCommands git(std::move(options));
+  CO_TRYV(co_await git.run({"init", "-q", "--", directory}));
+  CO_TRYV(co_await git.run_remote(
+      {"fetch", "-q", "--no-tags", "--", options_.url, "HEAD*:refs/HEAD*", "^HEAD*"}));
+  // A received ref is "... fetch< ID NAME ATTRIBUTES...".
+  for (const std::string& line : split(read_file(trace).value_or(""), '\n')) {
+    const size_t start = line.find("< ");
+    if (start == std::string::npos) continue;
+    const Words words = split(line.substr(start + 2), ' ');
+    if (words.size() >= 2 && words[1] == "HEAD" && is_git_commit_id(words[0]))
+      co_return words[0] + "\tHEAD\n";
+  }
+  // The repository is empty, or its server has an older protocol.
+  co_return co_await list_refs({"HEAD"});
 }
 
 Task<Result<std::string>> GitCommands::fetch(std::string ref, std::string commit) {

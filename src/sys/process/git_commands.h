@@ -13,6 +13,8 @@ namespace panal {
 
 using GitConfig = std::vector<std::pair<std::string, std::string>>;
 
+bool is_git_commit_id(const std::string& text);
+
 // Makes git send the header with its first request, to the URLs that start with `url`.
 GitConfig::value_type git_authorization_header(const std::string& url, const std::string& authorization);
 
@@ -29,7 +31,7 @@ class GitCommands {
     GitConfig preferred_config = {};
     // git runs for the daemon: it ignores the user's settings, never prompts, and uses the daemon's proxies.
     bool is_unattended = false;
-    // Submodules with an SSH URL of the same host are fetched from the server of `url`, which is HTTPS.
+    // Submodules with an SSH URL are fetched over HTTPS, which `url` uses.
     bool replaces_ssh_urls = false;
     // Runs git with these arguments and additional variables, and returns its output. `command` is for
     // errors.
@@ -41,6 +43,9 @@ class GitCommands {
 
   // Returns the output of `git ls-remote` for these full names, with the commits of annotated tags.
   Task<Result<std::string>> list_refs(Words names);
+  // The same for HEAD, for which list_refs() downloads all refs. It creates `directory`, which the caller
+  // removes.
+  Task<Result<std::string>> list_head(std::string directory);
   // Creates the repository, fetches a ref or a commit, and returns the commit's ID. `commit` is the expected
   // ID if that is known. Its length selects the hash function, which is otherwise SHA-1.
   Task<Result<std::string>> fetch(std::string ref, std::string commit);

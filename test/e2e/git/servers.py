@@ -90,17 +90,19 @@ class _Backend(http.server.BaseHTTPRequestHandler):
 class HttpsServer(contextlib.ExitStack):
     """`git http-backend` behind TLS and a token. It hangs while `responds` is cleared."""
 
-    def __init__(self, switch: lab.Host, address: str, root: str, beside: "HttpsServer | None" = None) -> None:
+    def __init__(self, switch: lab.Host, address: str, root: str, beside: "HttpsServer | None" = None, port: int = HTTPS_PORT) -> None:
         """A server `beside` another has the next port, and the same certificate."""
         super().__init__()
-        port = HTTPS_PORT + 1 if beside else HTTPS_PORT
+        port += 1 if beside else 0
+        folder = os.path.join(switch.scratch, "tls-" + address)
+        os.makedirs(folder, exist_ok=True)
         self.root, self.url, self.token, self.request_count = root, f"https://{address}:{port}", TOKEN, 0
         self.anonymous_status, self.largest_response_bytes = 401, 0
         self.redirects: dict[str, str] = {}  # from a repository's path to a URL
         self.authorizations: set[str] = set()
         self.responds = threading.Event()
         self.responds.set()
-        self.tls_files: tuple[str, str, str] = beside.tls_files if beside else registry.certificate(switch.scratch, address)
+        self.tls_files: tuple[str, str, str] = beside.tls_files if beside else registry.certificate(folder, address)
         self.ca, key, certificate = self.tls_files
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(certificate, key)

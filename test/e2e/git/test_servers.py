@@ -66,10 +66,19 @@ class ServerTest(GitCase):
         commit = self.repository.git("rev-parse", "HEAD")
         with open(self.repository.path + "/.git/packed-refs", "w", encoding="utf-8") as file:
             file.writelines(sorted(f"{commit} refs/pull/{number}/head\n" for number in range(2000)))
-        self.follow().check()
+        self.repository.git("branch", "next")
+        self.repository.push({"apps/other/compose.yaml": compose_file(web=service(hostname="main")), "large": os.urandom(8000).hex()})
+        self.follow(pattern="apps/site").check()
+        self.panal("deploy", "--follow", self.url + "#:apps/other").check()
         self.server.largest_response_bytes = 0
         self.sync().check()
         self.assertIn(self.server.largest_response_bytes, range(1, 2000))
+
+        # The server gets another default branch.
+        self.repository.git("checkout", "-q", "next")
+        self.repository.push({"apps/other/compose.yaml": compose_file(web=service(hostname="next"))})
+        self.sync().check()
+        self.assertEqual(self.manager.exec("other-web-1", "hostname").line, "next")
 
     def test_the_daemons_rules_choose_the_proxy(self) -> None:
         self.start(HTTPS_PROXY=f"http://{cluster.CLIENT}:3128", NO_PROXY=self.server.url.removeprefix("https://"))
@@ -81,6 +90,18 @@ class ServerTest(GitCase):
         self.add_library(f"ssh://git@{cluster.CLIENT}:2222/library.git")
         self.follow().check()
         self.assertEqual(self.library_text(), "shared")
+
+    def test_a_submodule_with_an_ssh_url_of_another_host_uses_https_without_the_token(self) -> None:
+        self.start()
+        other = self.enterContext(HttpsServer(self.cluster.switch, cluster.OTHER_CLIENT, self.root, port=443))
+        with open(self.server.ca, "a", encoding="utf-8") as trusted, open(other.ca, encoding="utf-8") as added:
+            trusted.write(added.read())
+        self.add_library(f"git@{cluster.OTHER_CLIENT}:library.git")
+        self.assertFails(self.follow(), "follow the repository's SSH URL instead")
+        other.anonymous_status = 200
+        self.follow().check()
+        self.assertEqual(self.library_text(), "shared")
+        self.assertEqual(other.authorizations, {""})
 
     def test_a_plain_ssh_server_provides_earlier_commits_and_the_setup_pins_the_hosts_of_submodules(self) -> None:
         self.start()
