@@ -111,9 +111,10 @@ Task<void> DiskUsage::measure_images(std::vector<DiskConsumer>& consumers) {
 
 Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
   DiskConsumer logs{"container logs",
-                    "Recreate the container or update its service with --log-opt max-size. That needs free "
-                    "space, so on a full disk, first remove the container with panal rm -f. That deletes its "
-                    "log and its own files, and its successor gets new anonymous volumes."};
+                    "Recreate the container with --log-opt max-size, or update its service with that and "
+                    "--log-driver. That needs free space, so on a full disk, first remove the container with "
+                    "panal rm -f. That deletes its log and its own files, and its successor gets new "
+                    "anonymous volumes."};
   DiskConsumer layers{"files written by containers", "Delete the files, or remove the container."};
   for (const LivePtr& live : deps_.containers.records().snapshot()) {
     const int64_t logged = co_await log_bytes(deps_.loop, deps_.containers, live->record);

@@ -1,10 +1,9 @@
 """The advice of an error or a problem leads to a deployment that works."""
 
-import cluster
 from case import OwnClusterCase
-from daemon.test_disk_space import fill, use_small_disk
 from projects.fixture import Copy, service
 from talk import until
+from volumes.test_storage_faults import FILL, use_small_disk
 
 
 class AdviceTest(OwnClusterCase):
@@ -25,19 +24,43 @@ class AdviceTest(OwnClusterCase):
         self.shop.describe({"secrets": {"admins": {"file": "admins"}}}, web={**web, "secrets": ["admins"]})
         self.shop.deploy("--yes").check()
 
-    def test_a_log_that_has_filled_the_disk_gets_a_limit(self) -> None:
-        use_small_disk(self.node, 40)
+    def use_small_disk(self) -> None:
+        use_small_disk(self.node, "64M")
         self.node.load("alpine")
-        self.shop.describe(web=service())
-        self.shop.deploy("--yes").check()
-        self.node.exec("shop-web-1", "sh", "-c", "{ yes $(seq -s x 250) | head -c 22000000; echo; echo end; } > /proc/1/fd/1").check()
-        until(lambda: "end" in self.shop.panal("logs", "--tail", "1", "shop-web-1").out, "the log is written", cluster.PATIENCE)
-        fill(self.node, leave_bytes=0)
 
-        def fixes() -> list[str]:
-            problems = self.node.api("GET", "/panal/doctor").expect().json["Problems"]
-            return [problem["Fix"] for problem in problems if "largest: shop-web-1" in problem["Message"]]
-        self.assertIn("first remove the container with panal rm -f", until(fixes, "the disk is measured")[0])
-        self.shop.panal("rm", "-f", "shop-web-1").check()
-        self.shop.describe(web=service(logging={"options": {"max-size": "1m"}}))
+    def fill_the_disk_and_remove(self, container: str) -> None:
+        """Follows the advice as far as it is the same for every container."""
+        self.node.exec(container, "sh", "-c", "echo kept > /data/file; sync /data/file").check()
+        self.node.exec(container, "sh", "-c", "yes $(seq -s x 250) | head -c 200000000 > /proc/1/fd/1")
+        self.node.run_in("sh", "-c", FILL, "sh", self.node.data_root).check()
+
+        def advice() -> str:
+            text = " ".join(self.shop.panal("doctor").out.split())
+            return text if "largest: " + container in text else ""
+        self.assertRegex(until(advice, "the disk is measured"), "--log-opt max-size.*--log-driver.*first remove the container with panal rm -f")
+        self.shop.panal("rm", "-f", container).check()
+
+    def assert_is_limited(self, container: str) -> None:
+        self.assertEqual(self.node.inspect(container)["HostConfig"]["LogConfig"]["Config"]["max-size"], "1m")
+        self.assertEqual(self.node.exec(container, "cat", "/data/file").line, "kept")
+
+    def test_a_log_that_has_filled_the_disk_gets_a_limit(self) -> None:
+        self.use_small_disk()
+        self.shop.describe({"volumes": {"data": {}}}, web=service(volumes=["data:/data"]))
+        self.shop.deploy("--yes").check()
+        self.fill_the_disk_and_remove("shop-web-1")
+        self.shop.describe({"volumes": {"data": {}}}, web=service(volumes=["data:/data"], logging={"options": {"max-size": "1m"}}))
         self.shop.deploy().check()
+        self.assert_is_limited("shop-web-1")
+
+    def test_a_tasks_log_that_has_filled_the_disk_gets_a_limit(self) -> None:
+        self.use_small_disk()
+        self.shop.panal("swarm", "init", "--advertise-addr", self.cluster.address(1)).check()
+        self.shop.panal("service", "create", "-q", "--name", "web", "--no-resolve-image", "--stop-signal", "KILL", "--restart-delay", "100ms",
+                        "--update-monitor", "300ms", "--log-driver", "json-file", "--mount", "src=data,dst=/data", "alpine", "sleep", "999").check()
+
+        def task() -> str:
+            return str(self.shop.panal("ps", "--format", "{{.Names}}").check().line)
+        self.fill_the_disk_and_remove(task())
+        self.shop.panal("service", "update", "-q", "--log-driver", "json-file", "--log-opt", "max-size=1m", "web").check()
+        self.assert_is_limited(task())
