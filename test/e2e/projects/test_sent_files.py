@@ -111,6 +111,17 @@ class PrivateFileTest(GitCase):
         self.assertEqual(browser.deploy(Files=[{**browser.files()["tls.key"], "Text": "new key"}]), "succeeded")
         self.assertEqual(self.swarm_files()[1], 0)
 
+    def test_a_key_from_git_is_open_to_its_containers_and_closed_by_its_directory(self) -> None:
+        home = self.own_directory()
+        home.run("chmod", "o-rx", ".").check()
+        for name in ("shop", "new"):
+            self.repository.push({f"apps/{name}/compose.yaml": compose_file(web=service(user="70", volumes=[KEY_MOUNT])), f"apps/{name}/tls.key": "key"})
+        self.follow("--yes").check()
+        for name in ("shop", "new"):
+            self.assertEqual(self.manager.exec(name + "-web-1", "cat", "/tls.key").check().line, "key")
+            source = self.manager.inspect(name + "-web-1")["Mounts"][0]["Source"]
+            self.assertIn("Permission denied", self.manager.run_in("setpriv", "--reuid=70", "--regid=70", "--clear-groups", "cat", source).err)
+
     def test_an_env_file_from_git_is_private_unless_it_is_mounted(self) -> None:
         home = self.own_directory()
         web = service(env_file=[".env.production", "shared"], volumes=["./shared:/shared:ro"])
