@@ -328,6 +328,9 @@ static std::string mesh_endpoint_chain(int slots) {
 //   refusals       records the slot of a task that answered a SYN with a reset, which has sequence number 0
 //   refuse_there   marks the sandbox's own rejections, so that they return through the ingress node
 //   prerouting     sends a published port to the chain "n<slots>", which picks a task from the `ep` maps
+//   between_tasks  refuses a connection from one task to another, except a ping. The sender's node decides by
+//                  the interface, and the receiver's by the address, for senders on nodes without the chain.
+//                  It is called from a NAT chain, which sees only the first packet of a connection.
 //   dead           rejects packets for mesh addresses that are not in the `live` sets
 //   classify       selects the mark by the source MAC address, copies it to replies, and calls `refusals` and
 //                  `dead`. They share one hook, because each hook costs CPU time for every packet.
@@ -366,6 +369,13 @@ static std::string mesh_sandbox_body(const std::string& subnet, const std::strin
     type nat hook prerouting priority -100; policy accept;
     iifname "gw0" fib daddr type local meta l4proto . th dport vmap @svc
     iifname "t-*" ip daddr @vips4 dnat ip to {2}
+    iifname "t-*" ip daddr {0} goto between_tasks
+    iifname "t-*" ip6 daddr {1}/96 goto between_tasks
+    iifname "mesh0" ip saddr {0} ip daddr {0} goto between_tasks
+    iifname "mesh0" ip6 saddr {1}/96 ip6 daddr {1}/96 goto between_tasks
+  }}
+  chain between_tasks {{
+    meta l4proto != {{ icmp, icmpv6 }} goto dead
   }}
   chain dead {{
     fib daddr type local accept
