@@ -12,6 +12,8 @@
 
 namespace panal {
 
+inline constexpr ErrorReason kServerHandshakeFailed{"the TLS handshake with a server failed"};
+
 struct ProxyTarget {
   std::string address;  // IPv4
   uint16_t port = 0;    // TCP
@@ -32,8 +34,10 @@ class ProxyHost {
   virtual Task<Result<>> install_filter(std::string ns_path) = 0;
   // Atomically replaces the exceptions to that filter. Established connections are not affected.
   virtual Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) = 0;
-  // Opens a TCP connection from the namespace, and closes it.
-  virtual Task<Result<>> probe(std::string ns_path, ProxyTarget target, Duration timeout) = 0;
+  // Opens a TCP connection from the namespace, and closes it. Unless `tls_name` is empty, the server must
+  // have a certificate for that name from a trusted CA, or the error has the reason kServerHandshakeFailed.
+  virtual Task<Result<>> probe(std::string ns_path, ProxyTarget target, std::string tls_name,
+                               Duration timeout) = 0;
   // Returns the IP addresses that the host's resolver has for a name.
   virtual Task<Result<std::vector<std::string>>> resolve(std::string name) = 0;
 };

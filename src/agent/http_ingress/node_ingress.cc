@@ -194,7 +194,7 @@ Task<Result<>> NodeIngress::reconcile() {
   // A node without routes runs no proxy.
   if (routes_.routes().empty()) {
     targets_ = {};
-    prober_.probe("", {});
+    prober_.probe("", {}, {});
     co_await resolver_.resolve({});
     networks_.reconcile({}, {});
     CO_TRYV(co_await proxy_.container().remove());
@@ -280,10 +280,7 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   if (!targets_.keeps_removed_task) served_index_ = index;
   CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
 
-  ServersByBackend external;
-  for (const HttpRoute& route : routes_.backends())
-    if (is_external(route)) external[route.id] = targets_.servers.at(route.id);
-  prober_.probe(proxy_.container().namespace_path(), external);
+  prober_.probe(proxy_.container().namespace_path(), routes_.backends(), targets_.servers);
   co_return Result<>{};
 }
 

@@ -1,7 +1,9 @@
-// Checks whether the proxy can connect to the servers on the host and the LAN, whose state nothing else
-// shows. The result affects only the status, and never which servers get requests.
+// Checks what nothing else shows: whether the proxy can connect to the servers on the host and the LAN, and
+// whether it accepts the certificates that it verifies. The result affects only the status, and never which
+// servers get requests.
 #pragma once
 #include <functional>
+#include <span>
 
 #include "agent/http_ingress/server_tracker.h"
 #include "io/cancel_token.h"
@@ -15,19 +17,22 @@ class ServerProber {
       : loop_(loop), host_(host), stop_(stop), on_changed_(std::move(on_changed)) {}
 
   // Starts the probes that are due, from the proxy's namespace. Its filter must already admit the servers.
-  void probe(std::string ns_path, const ServersByBackend& servers);
+  void probe(std::string ns_path, std::span<const HttpRoute> backends, const ServersByBackend& servers);
   // Returns an empty string unless all servers of the route have failed twice in a row.
   std::string error(const std::string& route_id) const;
 
  private:
   struct Probe {
     std::set<ProxyServer> servers;
+    bool is_external = false;
+    std::string tls_name = {};  // Empty unless the proxy verifies the servers.
     MonoTime due_at = {};
     bool has_failed = false;
     std::string error = {};
   };
   Task<void> run();
-  Task<Result<>> connect_to_any(std::set<ProxyServer> servers);
+  Task<Result<>> connect_to_any(Probe probe);
+  static std::string describe_failure(const Probe& probe, const Error& error);
 
   Loop& loop_;
   ProxyHost& host_;

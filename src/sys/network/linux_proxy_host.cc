@@ -10,6 +10,7 @@
 #include "sys/network/ruleset_watch.h"
 #include "sys/nft/elements.h"
 #include "sys/process/find_program.h"
+#include "sys/tls/tls_stream.h"
 
 namespace panal {
 
@@ -103,7 +104,8 @@ Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<Proxy
   co_return co_await blocking(loop_, replace);
 }
 
-Task<Result<>> LinuxProxyHost::probe(std::string ns_path, ProxyTarget target, Duration timeout) {
+Task<Result<>> LinuxProxyHost::probe(std::string ns_path, ProxyTarget target, std::string tls_name,
+                                     Duration timeout) {
   const auto open_socket = [&ns_path]() -> Result<Fd> {
     TRY(const auto ns, NamespaceGuard::enter(ns_path));
     Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -111,8 +113,16 @@ Task<Result<>> LinuxProxyHost::probe(std::string ns_path, ProxyTarget target, Du
     return socket;
   };
   CO_TRY(Fd socket, co_await blocking(loop_, open_socket));
-  CO_TRYV(co_await connect_tcp(loop_, target.address, target.port, timeout, std::move(socket)));
-  co_return Result<>{};
+  CO_TRY(Fd connection, co_await connect_tcp(loop_, target.address, target.port, timeout, std::move(socket)));
+  if (tls_name.empty()) co_return Result<>{};
+
+  const auto make_context = []() -> Result<TlsContext> { return make_probe_context(read_system_cas()); };
+  CO_TRY(const TlsContext context, co_await blocking(loop_, make_context));
+  TlsStream stream(loop_, std::move(connection), context, TlsStream::Side::kClient);
+  stream.expect_host(tls_name);
+  const auto verified = co_await stream.handshake(timeout);
+  if (verified || verified.error().code == Code::kTimeout) co_return verified;
+  co_return fail(with_reason(kServerHandshakeFailed, verified.error()));
 }
 
 Task<Result<std::vector<std::string>>> LinuxProxyHost::resolve(std::string name) {

@@ -19,7 +19,8 @@ class LinuxProxyHost final : public ProxyHost {
   Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) override;
   Task<Result<>> install_filter(std::string ns_path) override;
   Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) override;
-  Task<Result<>> probe(std::string ns_path, ProxyTarget target, Duration timeout) override;
+  Task<Result<>> probe(std::string ns_path, ProxyTarget target, std::string tls_name,
+                       Duration timeout) override;
   Task<Result<std::vector<std::string>>> resolve(std::string name) override;
 
  private:

@@ -227,6 +227,18 @@ Result<TlsContext> make_client_context(const std::string& ca, const std::string&
   return context;
 }
 
+TlsContext make_probe_context(const std::string& cas) {
+  TlsContext context = new_tls_context(TLS1_2_VERSION);
+  const auto pem = openssl::memory_bio(cas);
+  while (const openssl::Cert ca{PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr)})
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), ca.get());
+  ERR_clear_error();
+  // HAProxy accepts the common name even if the certificate has alternative names.
+  X509_VERIFY_PARAM_set_hostflags(SSL_CTX_get0_param(context.get()), X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT);
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+  return context;
+}
+
 TlsStream::TlsStream(AsioLoop& loop, Fd fd, const TlsContext& context, Side side)
     : loop_(loop), fd_(loop, std::move(fd)), ssl_(SSL_new(context.get())), context_(context), side_(side) {
   SSL_set_fd(ssl_, fd_.get());

@@ -38,6 +38,8 @@ TlsContext select_by_server_name(std::string host, TlsContext named, TlsContext 
 // addition to the system's CAs. The error messages are those of Docker's clients.
 Result<TlsContext> make_client_context(const std::string& ca_file, const std::string& certificate_file,
                                        const std::string& key_file, bool skip_verify);
+// Creates a client context that accepts the same servers as HAProxy with the CAs in this PEM text.
+TlsContext make_probe_context(const std::string& cas);
 
 class TlsStream final : public Stream {
  public:

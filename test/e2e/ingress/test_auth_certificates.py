@@ -5,7 +5,7 @@ import os
 from case import OwnHostCase
 from ingress.test_proxy import run_routed
 from lab import until
-from proxy_client import Client, ingress_warnings, make_certificate
+from proxy_client import Client, ingress_warnings, make_certificate, panal
 from sso import sso_mount
 
 
@@ -15,6 +15,9 @@ class AuthCertificateTest(OwnHostCase):
     def trust(self, path: str) -> None:
         with open(path) as source, open(self.cas, "w") as target:
             target.write(source.read().partition("-----BEGIN PRIVATE")[0])
+
+    def wait_for_cause(self, site: str, cause: str) -> None:
+        until(lambda: any(site in line and cause in line for line in ingress_warnings(self.host).splitlines()), f"{site} reports: {cause}", 60)
 
     def test_only_a_trusted_certificate_for_the_name_is_accepted(self) -> None:
         self.cas = os.path.join(self.host.scratch, "cas.pem")
@@ -33,13 +36,16 @@ class AuthCertificateTest(OwnHostCase):
         self.assertIn("no CA certificates", ingress_warnings(self.host))
 
         self.trust(make_certificate(self.host.scratch, "backend")[0])
-        until(lambda: not ingress_warnings(self.host), "the proxy has the other CA", 40)
+        self.wait_for_cause("verified.test", "certificate signed by unknown authority")
         client.wait("skipped.test")
         self.assertEqual(client.get("verified.test").status, 503)
 
         self.trust(os.path.join(self.host.scratch, "sso", "site.pem"))
         client.wait("verified.test")
         self.assertEqual(client.get("misnamed.test").status, 503)
+        self.wait_for_cause("misnamed.test", "certificate is not valid for sso")
+        until(lambda: "verified.test" not in ingress_warnings(self.host), "the working route has no problem", 60)
+        self.assertIn("certificate is not valid for sso", panal(self.host, "ingress", "ls"))
 
         # Another container takes the address, so the running proxy gets a new server.
         self.docker("stop", "-t", "0", "sso").check()
