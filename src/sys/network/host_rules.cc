@@ -113,7 +113,7 @@ Task<Result<>> HostRules::load_engine_rules() {
 Task<bool> HostRules::ensure_isolation_rules() {
   auto lock = co_await mutex_.lock(loop_);
   if (watch_->has_table(kIsolationTable)) co_return true;
-  const auto loaded = co_await watch_->load(nft::isolation_table());
+  const auto loaded = co_await load(nft::isolation_table());
   if (loaded)
     watch_->add_table(kIsolationTable);
   else
@@ -122,12 +122,14 @@ Task<bool> HostRules::ensure_isolation_rules() {
   co_return loaded.has_value();
 }
 
+// The watch misses a flush of the ruleset that coincides with a load. The load is then repeated, because the
+// repair covers only the tables that are already watched.
 Task<Result<>> HostRules::load(std::string ruleset) {
-  auto loaded = co_await watch_->load(std::move(ruleset));
-  // The watch misses a flush of the ruleset that coincides with a load.
-  if (!co_await blocking(loop_, [] { return nft::table_exists(kEngineTable); }))
+  for (;;) {
+    auto loaded = co_await watch_->load(ruleset);
+    if (co_await blocking(loop_, [] { return nft::table_exists(kEngineTable); })) co_return loaded;
     CO_TRYV(co_await repair_tables());
-  co_return loaded;
+  }
 }
 
 void HostRules::watch_table(const nft::TableName& table, Repair repair) {
@@ -173,8 +175,9 @@ Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<Elemen
   if (changed) co_return changed;
 
   // Another program may have deleted the table, and its repair would be waiting for this lock. The reload
-  // applies the change too, because elements_ already has it.
-  auto reloaded = co_await load_engine_rules();
+  // applies the change too, because elements_ already has it. It covers all tables, because it hides a flush
+  // from the watch.
+  auto reloaded = co_await repair_tables();
   if (!reloaded)
     for (const auto& [name, data] : add) elements_.erase(name);
   co_return reloaded;

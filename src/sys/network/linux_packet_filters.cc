@@ -29,7 +29,8 @@ Task<Result<>> LinuxPacketFilters::set_local_ports(PortOwner owner, HostPortSet 
     host_rules_.unwatch_table(name);
     const auto exists = [&name] { return nft::table_exists(name); };
     if (co_await blocking(loop_, exists))
-      CO_TRYV(co_await host_rules_.load(fmt::format("delete table inet {}\n", name.second)));
+      CO_TRYV(co_await host_rules_.load(
+          fmt::format("table inet {0} {{ }}\ndelete table inet {0}\n", name.second)));
   } else {
     const std::string table = nft::local_ports_table(name.second, ports);
     host_rules_.watch_table(name, [this, table] { return host_rules_.load(table); });

@@ -1,6 +1,9 @@
 """Connections through the routing mesh continue while the daemon replaces its nftables tables."""
 
 import http.client
+import os
+import pathlib
+import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
@@ -9,6 +12,14 @@ from functools import partial
 import net
 from case import OwnClusterCase
 from lab import until
+
+# Flushes the ruleset once, just after the daemon has loaded the host's table of the mesh.
+FLUSHING_NFT = """#!/bin/sh
+[ "$1" = -f ] || exec {nft} "$@"
+input=$(cat)
+printf '%s\\n' "$input" | {nft} "$@" || exit
+case $input in *pub_loopback*) [ -e {marker} ] || {{ {nft} flush ruleset; touch {marker}; }} ;; esac
+"""
 
 
 @contextmanager
@@ -88,3 +99,25 @@ class MeshReloadTest(OwnClusterCase):
                 host.kill9()
                 self.sandbox_nft(host, "delete", "table", "netdev", "steer")
                 host.start()
+
+
+class FlushAtStartupTest(OwnClusterCase):
+    managers, workers, images = 1, 1, ("hostname",)
+
+    def test_ports_are_served_without_a_manager(self):
+        self.create("web", "-p", "8080:3000", "--constraint", "node.role==worker")
+        self.cluster.get_when_up(2, 8080)
+        worker = self.cluster.host(2)
+        directory = pathlib.Path(worker.scratch, "bin")
+        directory.mkdir()
+        nft = directory / "nft"
+        nft.write_text(FLUSHING_NFT.format(nft=shutil.which("nft"), marker=directory / "flushed"))
+        nft.chmod(0o755)
+        worker.engine_environment["PATH"] = f"{directory}:{os.environ['PATH']}"
+
+        self.cluster.host(1).stop()
+        worker.stop()
+        worker.run_in("nft", "flush", "ruleset").check()
+        worker.start()
+        until((directory / "flushed").exists, "the ruleset is flushed again")
+        self.assertIn("Saludos", self.cluster.get_when_up(2, 8080))
