@@ -196,7 +196,10 @@ struct BackupSummary {
   // The previous backup, if that has the final copy of an item which this one no longer lists.
   std::string final_backup;
   std::set<std::string> whole_backups;  // See BackupCopy::whole_backup.
-  WallTime expires;                     // if all scheduled backups succeed; zero if it does not expire
+  // It stays until that time, or until that many more backups have been written. If it has both, the first to
+  // come applies, and only manual backups count. If it has neither, it does not expire.
+  WallTime expires;
+  int64_t expires_after_count = 0;
 };
 
 // A backup that may be the newest one of a machine from which this one was copied.

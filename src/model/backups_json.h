@@ -118,6 +118,7 @@ void fields(A& a, BackupSummary& s) {
   a.opt("Damaged", s.is_damaged);
   a.opt("Manual", s.is_manual);
   optional_time_field(a, "ExpiresAt", s.expires);
+  a.opt("ExpiresAfter", s.expires_after_count);
 }
 template <class A>
 void fields(A& a, CommonBackup& b) {

@@ -1,5 +1,7 @@
 #include "cli/backup/list.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "cli/backup/selection.h"
@@ -8,21 +10,33 @@
 
 namespace panal::cli {
 
+static std::string describe_backup_expiry(const BackupSummary& backup) {
+  const std::string time = backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires);
+  const int64_t count = backup.expires_after_count;
+  if (count == 0) return time;
+  const char* noun = count == 1 ? "backup" : "backups";
+  return time.empty() ? fmt::format("after {} more {}", count, noun)
+                      : fmt::format("{}, or after {} more manual {}", time, count, noun);
+}
+
 Result<int> list_offsite_backups(Session& session) {
   TRY(const BackupLocation location, location_from(session));
   TRY(const auto backups, client::BackupApi(session.client).list(location));
   std::vector<JsonObject> rows;
   rows.reserve(backups.size());
   for (const BackupSummary& backup : backups)
-    rows.push_back({{"CreatedAt", format_local_rfc3339(backup.time)},
-                    {"ExpiresAt", backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires)},
-                    {"ID", backup.id},
-                    {"Items", std::to_string(backup.item_count)},
-                    {"Size", format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)},
-                    {"State", backup.is_damaged    ? "damaged"
-                              : backup.is_complete ? "complete"
-                                                   : "partial"},
-                    {"Writer", backup.writer + (backup.is_foreign ? " (another swarm)" : "")}});
+    rows.push_back(
+        {{"CreatedAt", format_local_rfc3339(backup.time)},
+         {"Expires", describe_backup_expiry(backup)},
+         {"ExpiresAfter", backup.expires_after_count == 0 ? "" : std::to_string(backup.expires_after_count)},
+         {"ExpiresAt", backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires)},
+         {"ID", backup.id},
+         {"Items", std::to_string(backup.item_count)},
+         {"Size", format_size(static_cast<double>(backup.size_bytes), /*digits=*/3)},
+         {"State", backup.is_damaged    ? "damaged"
+                   : backup.is_complete ? "complete"
+                                        : "partial"},
+         {"Writer", backup.writer + (backup.is_foreign ? " (another swarm)" : "")}});
   const ListSpec list_spec{.go_type = "*backup.backupContext",
                            .columns = {{"ID", "ID"},
                                        {"CREATED AT", "CreatedAt"},
@@ -30,7 +44,8 @@ Result<int> list_offsite_backups(Session& session) {
                                        {"ITEMS", "Items"},
                                        {"SIZE", "Size"},
                                        {"WRITER", "Writer"},
-                                       {"EXPIRES AT", "ExpiresAt"}}};
+                                       {"EXPIRES", "Expires"}},
+                           .extra_columns = {{"EXPIRES AFTER", "ExpiresAfter"}, {"EXPIRES AT", "ExpiresAt"}}};
   return print_list(session, list_spec, rows);
 }
 

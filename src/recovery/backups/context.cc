@@ -18,7 +18,7 @@ void BackupContext::annotate(const BackupSettings& settings, BackupArchive& arch
     // Nothing expires at a former target.
     if (const auto stored = objects.get<BackupSettings>();
         stored && stored->target.url == settings.target.url)
-      predict_expiry(*stored, state, objects.store(), loop.wall_now(), backups);
+      predict_expiry(*stored, state, loop.wall_now(), backups);
   });
 }
 

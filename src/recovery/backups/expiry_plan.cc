@@ -49,21 +49,28 @@ void hold_common_backups(const std::vector<BackupSummary>& backups, const Backup
   if (newest) log.common_backups.push_back({newest->id, until});
 }
 
-void predict_expiry(const BackupSettings& settings, const BackupState& state, const Store* store,
-                    WallTime now, std::vector<BackupSummary>& backups) {
+void predict_expiry(const BackupSettings& settings, const BackupState& state, WallTime now,
+                    std::vector<BackupSummary>& backups) {
   const auto rules = parse_keep(settings.keep);
   const std::vector<BackupSummary> expirable = select_expirable(backups, state);
   if (!rules || settings.is_paused || expirable.empty()) return;
-  const bool is_requested = state.served_backup < settings.requested_backup;
-  const WallTime next = is_requested ? now : std::max(now, next_backup_time(settings, state, store, now));
-  auto kept = find_kept_backups(expirable, *rules, {now, next, parse_backup_schedule(settings)});
+  auto kept = find_kept_backups(expirable, *rules, now);
   for (const CommonBackup& common : state.jobs.common_backups)
-    kept[common.id] = std::max(kept[common.id], common.until);
+    kept[common.id].until = std::max(kept[common.id].until, common.until);
   for (BackupSummary& backup : backups) {
-    const WallTime until = std::max(kept[backup.id], now);
-    if (!backup.is_foreign && std::ranges::count(state.spare_backups, backup.id) == 0 &&
-        until != WallTime::max())
+    const KeptBackup& reasons = kept[backup.id];
+    const WallTime until = std::max(reasons.until, now);
+    if (backup.is_foreign || std::ranges::count(state.spare_backups, backup.id) > 0 ||
+        until == WallTime::max())
+      continue;
+    if (reasons.manual_until > until) {
+      backup.expires = reasons.manual_until;
+      backup.expires_after_count = reasons.manual_left;
+    } else if (until == now && reasons.backups_left > 0) {
+      backup.expires_after_count = reasons.backups_left;
+    } else {
       backup.expires = until;
+    }
   }
 }
 

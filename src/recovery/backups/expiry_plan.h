@@ -4,7 +4,6 @@
 
 #include "model/backup_settings.h"
 #include "recovery/storage/restic_output.h"
-#include "store/store.h"
 
 namespace panal {
 
@@ -16,14 +15,14 @@ Result<std::vector<std::string>> select_expired(const std::vector<BackupSummary>
                                                 const BackupState& state = {});
 Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSummary>& backups,
                                                     const BackupRemoval& removal);
-// Call it when a job begins. A clone cannot know of its original until that writes again, but it always
-// begins with a start of the daemon. The first job after each start therefore keeps the newest backup until
-// an original would have had time for a scheduled one.
+// Call it when a job begins. It protects the original of a clone that has the same fingerprint, or whose
+// backups have none. A clone begins with a start of the daemon, so the first job after each start keeps the
+// newest backup until an original would have had time for a scheduled one.
 void hold_common_backups(const std::vector<BackupSummary>& backups, const BackupSettings& settings,
                          bool is_first_job, WallTime now, BackupJobLog& log);
-// Sets `expires`. `store` is null outside a swarm.
-void predict_expiry(const BackupSettings& settings, const BackupState& state, const Store* store,
-                    WallTime now, std::vector<BackupSummary>& backups);
+// Sets `expires` and `expires_after_count`.
+void predict_expiry(const BackupSettings& settings, const BackupState& state, WallTime now,
+                    std::vector<BackupSummary>& backups);
 
 // The copies that some backups list.
 class ListedCopies {

@@ -5,12 +5,13 @@
 #include <ranges>
 
 #include "agent/volumes/retention.h"
+#include "recovery/storage/job_log.h"
 
 namespace panal {
 namespace {
 
-constexpr Duration kManualAndFinalAge = std::chrono::days(30), kPredecessorAge = std::chrono::days(35);
-constexpr size_t kKeptManualCount = 10;
+constexpr Duration kManualAndFinalAge = std::chrono::days(30);
+constexpr int64_t kKeptManualCount = 10;
 
 // Each of the periods that have a backup keeps its first complete one, or else its last. A backup therefore
 // never displaces an earlier one of its own period, and weeks offline expire nothing. The latest periods are
@@ -36,14 +37,14 @@ std::vector<BackupSummary> select_complete(std::vector<BackupSummary> backups) {
 // Each method is one reason to keep backups.
 class BackupRetention {
  public:
-  BackupRetention(const std::vector<BackupSummary>& backups, const ComingBackups& coming)
-      : all_(backups), complete_(select_complete(backups)), coming_(coming), now_(backups.back().time) {}
+  BackupRetention(const std::vector<BackupSummary>& backups, WallTime present)
+      : all_(backups), complete_(select_complete(backups)), present_(present), now_(backups.back().time) {}
 
-  std::map<std::string, WallTime> run(const std::vector<RetentionRule>& rules) {
-    keep(all_.back().id, coming_.now);
-    if (!complete_.empty()) keep(complete_.back().id, coming_.now);
-    for (const std::string& id : all_.back().whole_backups) keep(id, WallTime::max());
-    keep_last_of_predecessors();
+  std::map<std::string, KeptBackup> run(const std::vector<RetentionRule>& rules) {
+    keep(all_.back().id, present_);
+    if (!complete_.empty()) keep(complete_.back().id, present_);
+    keep_whole_copies(all_.back());
+    keep_last_of_others();
 
     Duration shortest = std::chrono::days(1), reach{};
     for (const RetentionRule& rule : rules) {
@@ -64,13 +65,16 @@ class BackupRetention {
   }
 
  private:
-  void keep(const std::string& id, WallTime until) { kept_[id] = std::max(kept_[id], until); }
+  void keep(const std::string& id, WallTime until) { kept_[id].until = std::max(kept_[id].until, until); }
 
-  void keep_last(const std::vector<BackupSummary>& backups, size_t count) {
-    WallTime until = coming_.next;
-    for (size_t rank = count; rank > 0; --rank) {
-      if (rank <= backups.size()) keep(backups[backups.size() - rank].id, until);
-      until = coming_.schedule(until);
+  void keep_whole_copies(const BackupSummary& backup) {
+    for (const std::string& id : backup.whole_backups) keep(id, WallTime::max());
+  }
+
+  void keep_last(const std::vector<BackupSummary>& backups, int64_t count) {
+    for (const BackupSummary& backup : backups | std::views::reverse | std::views::take(count)) {
+      KeptBackup& kept = kept_[backup.id];
+      kept.backups_left = std::max(kept.backups_left, count--);
     }
   }
 
@@ -78,70 +82,83 @@ class BackupRetention {
     if (backups.empty()) return;
     const std::vector<const BackupSummary*> chosen = choose_by_period(backups, rule.period);
     // A backup at the start of each further period is the quickest way to displace one.
-    const WallTime present = period_start(coming_.now, rule.period);
-    WallTime until = std::max(period_start(backups.back().time, rule.period) + rule.period, present);
+    const WallTime current = period_start(present_, rule.period);
+    WallTime until = std::max(period_start(backups.back().time, rule.period) + rule.period, current);
     for (size_t rank = rule.count; rank > 0; --rank, until += rule.period) {
       if (rank > chosen.size()) continue;
       const BackupSummary& backup = *chosen[rank - 1];
-      const bool is_displaceable = !backup.is_complete && period_start(backup.time, rule.period) >= present;
-      keep(backup.id, is_displaceable ? coming_.now : until);
+      const bool is_displaceable = !backup.is_complete && period_start(backup.time, rule.period) >= current;
+      keep(backup.id, is_displaceable ? present_ : until);
     }
   }
 
-  // The original may still run, and its last backup has the records that its next one continues.
-  void keep_last_of_predecessors() {
-    std::set<std::string> writers = {all_.back().writer};
-    for (const BackupSummary& backup : all_ | std::views::reverse)
-      if (writers.insert(backup.writer).second && now_ - backup.time < kPredecessorAge)
-        keep(backup.id, backup.time + kPredecessorAge);
+  // The original of a restored swarm or of a clone may return at any time, with data that only its last
+  // backup has. Only a newer backup of the same swarm and the same machine proves that it is no longer
+  // needed.
+  void keep_last_of_others() {
+    std::set<std::string> writers, machines = {""};
+    for (const BackupSummary& backup : all_ | std::views::reverse) {
+      const bool is_last_of_writer = writers.insert(backup.writer).second;
+      const bool is_last_of_machine = machines.insert(fingerprint_of(backup)).second;
+      if (&backup == &all_.back() || (!is_last_of_writer && !is_last_of_machine)) continue;
+      keep(backup.id, WallTime::max());
+      keep_whole_copies(backup);
+    }
   }
 
   // The two newest backups must agree that the time is over, so that one with a wrong clock cannot end it.
-  void keep_for_a_month(const std::string& id, WallTime since) {
-    if (!has_elapsed(now_, since, kManualAndFinalAge))
-      keep(id, since + kManualAndFinalAge);
-    else if (all_.size() > 1 && !has_elapsed(all_[all_.size() - 2].time, since, kManualAndFinalAge))
-      keep(id, coming_.now);
+  bool has_month_passed(WallTime since) const {
+    return has_elapsed(now_, since, kManualAndFinalAge) &&
+           (all_.size() == 1 || has_elapsed(all_[all_.size() - 2].time, since, kManualAndFinalAge));
+  }
+  WallTime end_of_month(WallTime since) const {
+    return has_elapsed(now_, since, kManualAndFinalAge) ? present_ : since + kManualAndFinalAge;
   }
 
   void keep_manual(const std::vector<BackupSummary>& backups) {
-    size_t count = 0;
-    for (const BackupSummary& backup : backups | std::views::reverse)
-      if (backup.is_manual && count++ < kKeptManualCount) keep_for_a_month(backup.id, backup.time);
+    int64_t left = kKeptManualCount;
+    for (const BackupSummary& backup : backups | std::views::reverse) {
+      if (!backup.is_manual) continue;
+      if (!has_month_passed(backup.time)) {
+        KeptBackup& kept = kept_[backup.id];
+        kept.manual_until = end_of_month(backup.time);
+        kept.manual_left = std::max(kept.manual_left, left);
+      }
+      if (--left == 0) return;
+    }
   }
 
   // The backup that says so stays as long.
   void keep_final_copies() {
     std::set<std::string> earlier;
     for (const BackupSummary& backup : all_) {
-      if (earlier.contains(backup.final_backup))
-        for (const std::string& id : {backup.final_backup, backup.id}) keep_for_a_month(id, backup.time);
+      if (earlier.contains(backup.final_backup) && !has_month_passed(backup.time))
+        for (const std::string& id : {backup.final_backup, backup.id}) keep(id, end_of_month(backup.time));
       earlier.insert(backup.id);
     }
   }
 
   const std::vector<BackupSummary>& all_;
   const std::vector<BackupSummary> complete_;
-  const ComingBackups& coming_;
+  const WallTime present_;  // affects only the times
   const WallTime now_;
-  std::map<std::string, WallTime> kept_;
+  std::map<std::string, KeptBackup> kept_;
 };
 
 }  // namespace
 
-std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummary>& backups,
-                                                  const std::vector<RetentionRule>& rules,
-                                                  const ComingBackups& coming) {
-  if (!backups.empty() && !rules.empty()) return BackupRetention(backups, coming).run(rules);
-  std::map<std::string, WallTime> kept;
-  for (const BackupSummary& backup : backups) kept[backup.id] = WallTime::max();
+std::map<std::string, KeptBackup> find_kept_backups(const std::vector<BackupSummary>& backups,
+                                                    const std::vector<RetentionRule>& rules,
+                                                    WallTime present) {
+  if (!backups.empty() && !rules.empty()) return BackupRetention(backups, present).run(rules);
+  std::map<std::string, KeptBackup> kept;
+  for (const BackupSummary& backup : backups) kept[backup.id].until = WallTime::max();
   return kept;
 }
 
 std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
                                               const std::vector<RetentionRule>& rules) {
-  // The coming backups affect only the times.
-  const auto kept = find_kept_backups(backups, rules, {.schedule = std::identity()});
+  const auto kept = find_kept_backups(backups, rules, /*present=*/{});
   std::vector<std::string> expired;
   for (const BackupSummary& backup : backups)
     if (!kept.contains(backup.id)) expired.push_back(backup.id);

@@ -5,17 +5,19 @@
 
 namespace panal {
 
-struct ComingBackups {
-  WallTime now;
-  WallTime next;  // It is not before `now`, and may be off the schedule, as an overdue backup is.
-  NextBackup schedule;
+// A backup stays while any of these reasons holds. Backups may be taken at any time, so none assumes a
+// schedule.
+struct KeptBackup {
+  WallTime until;            // WallTime::max() if it stays until something else changes
+  int64_t backups_left = 0;  // until that many more have been written
+  WallTime manual_until;     // unless `manual_left` more manual ones are written earlier
+  int64_t manual_left = 0;
 };
 
-// Returns the backups that stay, by ID. Each has the earliest time at which it can expire, or WallTime::max()
-// if it stays until something else changes. Only the rules that count backups depend on the schedule.
-std::map<std::string, WallTime> find_kept_backups(const std::vector<BackupSummary>& backups,
-                                                  const std::vector<RetentionRule>& rules,
-                                                  const ComingBackups& coming);
+// Returns the backups that stay, by ID.
+std::map<std::string, KeptBackup> find_kept_backups(const std::vector<BackupSummary>& backups,
+                                                    const std::vector<RetentionRule>& rules,
+                                                    WallTime present);
 // Returns the IDs of the others.
 std::vector<std::string> find_expired_backups(const std::vector<BackupSummary>& backups,
                                               const std::vector<RetentionRule>& rules);

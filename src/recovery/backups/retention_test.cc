@@ -1,6 +1,7 @@
 #include "recovery/backups/retention.h"
 
 #include "recovery/backups/expiry_plan.h"
+#include "recovery/storage/job_log.h"
 #include "swarm/testing/seeded_entropy_test.h"
 
 namespace panal {
@@ -37,10 +38,8 @@ struct ExpiringTarget {
     add(std::move(backup));
   }
   std::vector<BackupSummary> list() const {
-    BackupState state;
-    state.last.started = state.last.finished = backups.back().time;
     std::vector<BackupSummary> listed = backups;
-    predict_expiry(settings, state, nullptr, now, listed);
+    predict_expiry(settings, {}, now, listed);
     return listed;
   }
   bool has(const std::string& id) const { return std::ranges::count(backups, id, &BackupSummary::id) > 0; }
@@ -172,8 +171,8 @@ TEST_CASE("backup retention: the last whole copy outlasts those with a flaw") {
 TEST_CASE("backup retention: each backup expires soon after its predicted time, and never before") {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     test::SeededEntropy random(seed);
-    const char* keeps[] = {"daily:3,weekly:2,monthly:2", "last:4", "last:2,daily:3,weekly:5"};
-    ExpiringTarget target{.settings = {.keep = keeps[seed % 3]}};
+    ExpiringTarget target{
+        .settings = {.keep = seed % 2 == 0 ? "daily:3,weekly:2,monthly:2" : "daily:3,weekly:5"}};
     for (int i = 0; i < 20; ++i) {
       target.add_scheduled(1, {.is_complete = random.chance(80)});
       if (random.chance(50)) continue;
@@ -195,19 +194,58 @@ TEST_CASE("backup retention: each backup expires soon after its predicted time, 
   }
 }
 
-TEST_CASE("backup retention: no backup off the schedule breaks the predicted time of a period") {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+TEST_CASE("backup retention: no backup off the schedule breaks what the list has shown") {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
     test::SeededEntropy random(seed);
-    ExpiringTarget target{.settings = {.keep = "daily:3,weekly:2"}};
-    std::map<std::string, WallTime> promised;
+    const char* keeps[] = {"daily:3,weekly:2", "last:4", "last:2,daily:3,weekly:5"};
+    ExpiringTarget target{.settings = {.keep = keeps[seed % 3]}};
+    std::vector<BackupSummary> promises;  // Their counts go down with each backup.
     for (int i = 0; i < 40; ++i) {
       target.now += std::chrono::minutes(1 + random.below(random.chance(50) ? 120 : 3000));
-      target.add({.id = std::to_string(i), .is_complete = random.chance(80)});
-      for (const BackupSummary& backup : target.list())
-        promised[backup.id] = std::max(promised[backup.id], backup.expires);
+      const bool is_manual = random.chance(60);
+      target.add({.id = std::to_string(i), .is_complete = random.chance(80), .is_manual = is_manual});
+      std::erase_if(promises, [&](BackupSummary& promise) {
+        const bool has_time = promise.expires != WallTime{};
+        return (has_time && promise.expires <= target.now) ||
+               ((is_manual || !has_time) && --promise.expires_after_count == 0);
+      });
+      for (const BackupSummary& promise : promises)
+        REQUIRE_MESSAGE(target.has(promise.id), seed, " ", promise.id);
+      std::ranges::copy(target.list(), std::back_inserter(promises));
     }
-    for (const auto& [id, time] : target.expired_at) CHECK_MESSAGE(promised[id] <= time, seed, " ", id);
   }
+}
+
+TEST_CASE("backup retention: a backup that only a count keeps shows that count instead of a time") {
+  ExpiringTarget target{.settings = {.keep = "last:3"}};
+  target.add_scheduled(2);
+  const BackupSummary oldest = target.list().front();
+  CHECK((oldest.expires == WallTime{} && oldest.expires_after_count == 2));
+  target.add_scheduled(2);
+  CHECK(!target.has(oldest.id));
+}
+
+TEST_CASE("backup retention: only its own swarm and machine let a last backup expire") {
+  const BackupSummary original{.is_complete = true, .writer = "a", .job = make_job_id("1", "first")};
+  const BackupSummary clone{.is_complete = true, .writer = "a", .job = make_job_id("2", "second")};
+  const BackupSummary restored{.is_complete = true, .writer = "b", .job = original.job};
+  for (const BackupSummary& other : {clone, restored}) {
+    ExpiringTarget target{.settings = {.keep = "last:1"}};
+    target.add_scheduled(2, original);
+    const std::string common = target.backups.back().id;
+    target.add_scheduled(400, other);
+    REQUIRE((target.has(common) && target.backups.size() == 2));
+    CHECK((target.list().front().expires == WallTime{} && target.list().front().expires_after_count == 0));
+    target.add_scheduled(1, original);
+    CHECK(!target.has(common));
+  }
+}
+
+TEST_CASE("backup retention: a backup without a fingerprint expires by the rules") {
+  ExpiringTarget target{.settings = {.keep = "last:1"}};
+  target.add_scheduled(1, {.is_complete = true, .job = "1"});
+  target.add_scheduled(1, {.is_complete = true, .job = make_job_id("2", "machine")});
+  CHECK(target.backups.size() == 1);
 }
 
 TEST_CASE("backup retention: the newest backup at a start stays until an original could have written") {
@@ -216,7 +254,7 @@ TEST_CASE("backup retention: the newest backup at a start stays until an origina
   BackupState state;
   hold_common_backups(backups, settings, /*is_first_job=*/true, kRetentionDay + 12h, state.jobs);
   backups.push_back({"second", kRetentionDay + 12h, true});
-  predict_expiry(settings, state, nullptr, kRetentionDay + 12h, backups);
+  predict_expiry(settings, state, kRetentionDay + 12h, backups);
   CHECK(backups.front().expires == kRetentionDay + 51h);
   for (const Duration time : {13h, 27h, 51h}) {
     hold_common_backups(backups, settings, /*is_first_job=*/false, kRetentionDay + time, state.jobs);
@@ -229,11 +267,11 @@ TEST_CASE("backup retention: a failed check stops expiry only until the damage i
   std::vector<BackupSummary> backups = {
       {"a", kRetentionDay, true}, {"b", kRetentionDay + 1h, true}, {"c", kRetentionDay + 2h, true}};
   BackupState state{.check_error = "damaged", .spare_backups = {"b"}};
-  predict_expiry(settings, state, nullptr, kRetentionDay + 2h, backups);
+  predict_expiry(settings, state, kRetentionDay + 2h, backups);
   CHECK((select_expired(backups, settings, state)->empty() && backups[0].expires == WallTime{}));
 
   state.is_damage_known = true;
-  predict_expiry(settings, state, nullptr, kRetentionDay + 2h, backups);
+  predict_expiry(settings, state, kRetentionDay + 2h, backups);
   CHECK(*select_expired(backups, settings, state) == std::vector<std::string>{"a"});
   CHECK((backups[0].expires == kRetentionDay + 2h && backups[1].expires == WallTime{}));
 }

@@ -7,7 +7,21 @@
 
 namespace panal {
 
-static constexpr size_t kBackupJobIdBytes = 6;
+static constexpr size_t kBackupJobIdBytes = 6, kMachineFingerprintLength = 12;
+
+// A copy of a machine has all of its stored IDs, but other hardware or a new data root. A change without a
+// copy, or a failed read, only keeps one more backup.
+static Task<std::string> read_machine_fingerprint(const BackupEngine& engine) {
+  const auto read = [&engine] {
+    const PathFacts root = engine.read_path_facts(engine.data_root).value_or(PathFacts{});
+    std::string facts = root.created == WallTime{} ? std::to_string(root.inode) : rfc3339(root.created);
+    for (const char* path : {"/sys/class/dmi/id/product_uuid", "/sys/firmware/devicetree/base/serial-number"})
+      facts += " " + engine.restic.files.read_file(path).value_or("");
+    return facts;
+  };
+  const std::string facts = co_await blocking(engine.restic.loop, read);
+  co_return engine.restic.sha256_hex(engine.machine_id + " " + facts).substr(0, kMachineFingerprintLength);
+}
 
 static Result<BackupSettings> read_settings_of_target(ObjectEdit& edit, const std::string& target) {
   TRY(BackupSettings settings, edit.get<BackupSettings>());
@@ -18,8 +32,10 @@ static Result<BackupSettings> read_settings_of_target(ObjectEdit& edit, const st
 Task<Result<std::vector<BackupSummary>>> begin_backup_job(const BackupContext& context,
                                                           BackupSettings& settings, BackupArchive& archive,
                                                           bool is_first_job) {
+  const std::string fingerprint = co_await read_machine_fingerprint(context.engine);
   CO_TRY(auto backups, co_await archive.list());
-  const NewBackupJob job{hex(context.entropy.bytes(kBackupJobIdBytes)), generate_writer(context.entropy)};
+  const NewBackupJob job{make_job_id(hex(context.entropy.bytes(kBackupJobIdBytes)), fingerprint),
+                         generate_writer(context.entropy)};
   BackupSettings stored;
   BackupState state;
   CO_TRYV(co_await context.objects.edit_all([&](ObjectEdit& edit) -> Result<> {

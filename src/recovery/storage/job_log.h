@@ -12,6 +12,16 @@ namespace panal {
 void mark_foreign_backups(const BackupSettings& settings, const BackupJobLog& log,
                           std::vector<BackupSummary>& backups);
 
+// A job's ID ends with the fingerprint of the machine that runs it.
+inline std::string make_job_id(const std::string& random, const std::string& fingerprint) {
+  return random + "-" + fingerprint;
+}
+// Returns an empty string for a backup of a release that records none.
+inline std::string fingerprint_of(const BackupSummary& backup) {
+  const size_t dash = backup.job.find('-');
+  return dash == std::string::npos ? "" : backup.job.substr(dash + 1);
+}
+
 struct NewBackupJob {
   std::string id;
   std::string spare_writer;  // a random name

@@ -46,13 +46,21 @@ class ExpiryTest(ExpiryCase):
         self.panal("volume", "rm", "films").check()
         manual = [self.back_up() for _ in range(11)]
         self.assertEqual([self.days_left(backup) >= 29 for backup in (displaced, final, manual[1])], [False, True, True])
-        self.assertRegex(self.panal("backup", "ls").lines[0], "^ID +CREATED AT +STATE +ITEMS +SIZE +WRITER +EXPIRES AT$")
+        self.assertRegex(self.panal("backup", "ls").lines[0], "^ID +CREATED AT +STATE +ITEMS +SIZE +WRITER +EXPIRES$")
+        self.assertEqual(self.backups()[manual[1]]["Expires"], self.backups()[manual[1]]["ExpiresAt"] + ", or after 1 more manual backup")
 
         self.panal("backup", "target", "--keep", "all").check()
         self.assertEqual(self.backups()[final]["ExpiresAt"], "")
         self.panal("backup", "target", "--keep", "last:1").check()
         newest = self.back_up_and_expire()
         self.assertEqual(list(self.backups()), [newest])
+
+    def test_a_count_is_shown_instead_of_a_time_that_another_backup_would_break(self) -> None:
+        self.set_up_volumes("--keep", "last:2")
+        first, second = self.status()["State"]["Last"]["ID"], self.back_up_and_expire()
+        self.assertEqual([(row["ExpiresAt"], row.get("Expires")) for row in self.backups().values()], [("", "after 1 more backup"), ("", "after 2 more backups")])
+        self.back_up_and_expire()
+        self.assertEqual((first in self.backups(), self.backups()[second]["ExpiresAfter"]), (False, "1"))
 
     def test_a_deleted_repository_costs_only_its_own_copies(self):
         self.set_up_volumes("--keep", "last:3")
@@ -119,6 +127,7 @@ class CloneTest(ExpiryCase):
         self.back_up_and_expire(node=2)
         newest = self.back_up_and_expire(node=2)
         self.assertEqual((list(self.backups()), self.note()), ([common, newest], "original"))
+        self.assertEqual((self.backups(node=2)[common]["ExpiresAt"], self.backups(node=2)[common].get("Expires")), ("", ""))
 
     def test_expiry_leaves_the_upload_of_an_unknown_clone_alone(self):
         is_armed, is_uploading, may_go_on = threading.Event(), threading.Event(), threading.Event()

@@ -55,7 +55,7 @@ class WholeRestore {
               .settings = lost.settings,
               .promised = lost.promised,
               .replaced = lost.replaced} {
-    site_.settings.writer = generate_writer(world_.entropy);
+    site_.fingerprint = site_.settings.writer = generate_writer(world_.entropy);
     site_.settings.inherited = inherit_backups(target.list(lost), lost.settings);
     Store store = backup_.store;
     forget_nodes(store, world_.entropy);

@@ -262,6 +262,15 @@ class Years {
     live(site_);
   }
 
+  // The original may be off for any length of time.
+  void live_as_copy_alone() {
+    for (int count = random_.between(1, 4); count > 0; --count) {
+      if (random_.chance(0.5)) world_.now += random_.between(24h, std::chrono::days(70));
+      live(*copy_);
+    }
+    world_.require(target_.newest(site_) != nullptr, "the copy has deleted the original's last backup");
+  }
+
   // Someone resumes a test restore while the original goes on.
   void start_second_writer() {
     if (copy_) return;
@@ -270,7 +279,7 @@ class Years {
     live(site_);
     copy_ = restore_site(target_, site_, {});
     was_restored_ = true;
-    live(*copy_);
+    live_as_copy_alone();
     target_.check(site_);
     world_.require(find_other_writer(target_.list(site_)) != nullptr,
                    "the original does not notice the second writer");
@@ -285,8 +294,8 @@ class Years {
     live(site_);
     copy_ = site_;
     copy_->has_restarted = was_restored_ = true;
-    for (int count = random_.between(1, 4); count > 0; --count) live(*copy_);
-    world_.require(target_.newest(site_) != nullptr, "the clone has deleted the original's last backup");
+    copy_->fingerprint = "clone";
+    live_as_copy_alone();
     if (!world_.violation.empty()) return;
     const std::string written_by_clone = target_.newest(*copy_)->summary.id;
     world_.require(target_.newest(site_)->summary.id != written_by_clone,

@@ -70,7 +70,8 @@ struct Site {
   std::list<Machine> machines;
   BackupSettings settings;
   BackupJobLog jobs;
-  bool has_restarted = false;  // since the last job
+  std::string fingerprint = "original";  // of the leader's machine
+  bool has_restarted = false;            // since the last job
   std::vector<ItemDecision> decisions;
   // The writes in the last copy of each lineage, until a person gives it up.
   std::map<uint64_t, uint64_t> promised;

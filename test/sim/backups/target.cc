@@ -58,8 +58,9 @@ bool Target::upload(Site& site, BackupPlan& plan, size_t index) {
 
 bool Target::back_up(Site& site) {
   World& world = *site.world;
-  record_job({std::to_string(world.next_number++), generate_writer(world.entropy)}, list(site), site.settings,
-             site.jobs);
+  record_job(
+      {make_job_id(std::to_string(world.next_number++), site.fingerprint), generate_writer(world.entropy)},
+      list(site), site.settings, site.jobs);
   hold_common_backups(list(site), site.settings, std::exchange(site.has_restarted, false), world.clock(),
                       site.jobs);
   const BackupManifest listed = newest(site) ? newest(site)->manifest : BackupManifest{};
