@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "io/event.h"
+#include "recovery/node/sqlite_logs.h"
 #include "recovery/node/suspension.h"
 
 namespace panal {
@@ -163,6 +164,8 @@ Task<Result<>> ConsistentUpload::capture(Cancel pause) {
   co_await sleep_unless_cancelled(engine_.restic.loop, 2 * kFileClockLag, *pause);
   const WallTime started = engine_.restic.loop.wall_now();
   for (Member& member : members_) {
+    // A program that has stopped has usually moved its log into the database.
+    member.live.sqlite_flaw = co_await find_sqlite_flaw(engine_, item(member), member.live.dir);
     if (!member.is_outdated) continue;
     co_await copy_locally(member, pause);
     if (pause->is_cancelled()) break;

@@ -12,6 +12,7 @@ struct LiveDirectory {
   std::string dir;
   BackupMode mode = BackupMode::kLive;
   Result<BackupCopy> copy;
+  std::string sqlite_flaw;  // as of the last pause, or else of the first pass
 };
 
 class ConsistentUpload {

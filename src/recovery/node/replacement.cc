@@ -10,8 +10,8 @@
 #include "engine/disk/disk_space.h"
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/ledger.h"
-#include "recovery/node/mount_labels.h"
 #include "recovery/node/mount_users.h"
+#include "recovery/node/sqlite_logs.h"
 #include "recovery/storage/snapshot_files.h"
 
 namespace panal {
@@ -233,46 +233,15 @@ Task<Result<>> DataReplacement::stage(Repository& repository, NodeReply& reply) 
 
 // ---- The exchange
 
-// Returns the host path that a container would have at `destination` without its mount there. It is empty if
-// nothing there outlasts the container's process.
-static std::string find_covered_path(const BackupEngine& engine, const Container& container,
-                                     const std::string& destination) {
-  std::string root = is_ended_task(container) ? "" : engine.containers.writable_layer(container);
-  size_t longest = 0;
-  for (const MountPoint& mount : container.mounts) {
-    const std::string above = clean_absolute_path(mount.destination);
-    if (above == destination || above.size() <= longest || !is_within(destination, above)) continue;
-    longest = above.size();
-    root = host_path_of(mount, engine.volumes);
-    if (root.empty() && !mount.source.empty()) root = mounted_path(mount);
-  }
-  return root.empty() ? "" : root + destination.substr(longest);
-}
-
-// The item of a file has none of the SQLite logs, which are beside it on the host or in its containers.
 static Task<Result<>> check_file_has_no_sqlite_log(const BackupEngine& engine, const BackupItem& item,
                                                    std::string real_path) {
-  std::set<std::string> places = {std::move(real_path)};
-  for (const auto& [id, live] : engine.containers.all())
-    for (const MountPoint& mount : live->record.mounts)
-      if (item_name_of(mount) == item.name)
-        places.insert(find_covered_path(engine, live->record, clean_absolute_path(mount.destination)));
-  places.erase("");
-  const auto check = [](HostFiles& files, const std::string& place) -> Result<> {
-    for (const char* suffix : kSqliteLogSuffixes) {
-      const auto log = files.stat(place + suffix, HostFiles::Symlink::kNoFollow);
-      if (!log && log.error().code != Code::kNotFound) return fail(log.error());
-      if (log && log->is_regular() && log->size_bytes > 0)
-        return fail(Code::kConflict,
-                    fmt::format("SQLite would apply {}{} to the restored file, and corrupt it: move that log "
-                                "away and keep it, because it may have the present file's latest commits",
-                                place, suffix));
-    }
-    return {};
-  };
-  for (const std::string& place : places)
-    CO_TRYV(co_await engine.restic.shares.access(UserPath(place), check));
-  co_return Result<>{};
+  CO_TRY(const std::string log,
+         co_await find_sqlite_log(engine, item, std::move(real_path), kSqliteLogSuffixes));
+  if (log.empty()) co_return Result<>{};
+  co_return fail(Code::kConflict,
+                 fmt::format("SQLite would apply {} to the restored file, and corrupt it: move that log "
+                             "away and keep it, because it may have the present file's latest commits",
+                             log));
 }
 
 // An empty directory at `path` or `outgoing` is replaced.

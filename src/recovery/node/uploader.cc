@@ -4,6 +4,7 @@
 
 #include "engine/images/save.h"
 #include "recovery/node/directory_upload.h"
+#include "recovery/node/sqlite_logs.h"
 #include "recovery/node/suspension.h"
 
 namespace panal {
@@ -109,13 +110,19 @@ Task<Result<BackupCopy>> Uploader::upload_image(size_t index) {
   co_return copy;
 }
 
+static Result<BackupCopy> take_live_copy(LiveDirectory& live) {
+  if (live.copy && !live.sqlite_flaw.empty())
+    live.copy->flaw += (live.copy->flaw.empty() ? "" : "; ") + live.sqlite_flaw;
+  return std::move(live.copy);
+}
+
 Task<void> Uploader::upload_live_directories() {
   while (!live_directories_.empty() && !cancel_->is_cancelled()) {
     std::vector<LiveDirectory> group = co_await upload_first_passes();
     if (group.empty() || cancel_->is_cancelled()) continue;
     ConsistentUpload upload(engine_, request_, group, snapshot_upload_for(group), cancel_);
     co_await upload.run();
-    for (LiveDirectory& live : group) co_await finish(live.index, std::move(live.copy));
+    for (LiveDirectory& live : group) co_await finish(live.index, take_live_copy(live));
   }
 }
 
@@ -152,7 +159,7 @@ Task<std::vector<LiveDirectory>> Uploader::upload_first_passes() {
     if (live.copy && needs_consistency(live.mode))
       group.push_back(std::move(live));
     else
-      co_await finish(live.index, std::move(live.copy));
+      co_await finish(live.index, take_live_copy(live));
   }
   co_return group;
 }
@@ -172,6 +179,7 @@ Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, Li
     CO_TRY(real, co_await users.resolve_bind(engine_, live.dir, remembered));
   }
   live.dir = std::move(real);
+  live.sqlite_flaw = co_await find_sqlite_flaw(engine_, next, live.dir);
   DirectoryUpload upload(engine_.restic, repository(live.index));
   auto copy = co_await upload.add_live(live.dir, next.copy);
   co_await check_links(live.index, live.dir);

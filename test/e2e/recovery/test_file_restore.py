@@ -113,6 +113,23 @@ class FileRestoreTest(RecoveryCase):
         self.restore(database).check()
         self.assertEqual(self.shell(site, "cat app.db"), "old")
 
+    def test_a_mounted_file_without_its_sqlite_log_makes_the_backup_partial(self) -> None:
+        self.storage.directory("site")
+        database = self.storage.write("site/app.db", "old")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+
+        def start(*flags: str) -> None:
+            script = "trap 'cat /main.db-wal >> /main.db; rm /main.db-wal; exit' TERM; echo commit > /main.db-wal; sleep 999 & wait"
+            self.panal("run", "-d", "--name", "app", *flags, "-v", database + ":/main.db", "alpine", "sh", "-c", script).check()
+            self.wait(lambda: self.panal("exec", "app", "cat", "/main.db-wal").out, "the log has a commit")
+        start()
+        self.panal("backup", "now").check(1)
+        self.assertRegex(self.problems()["backup-failed"]["Message"], r"partial: .*SQLite log /.*/main\.db-wal: mount the database's directory")
+        self.panal("rm", "-f", "app").check()
+        start("--label", "panal.backup=stop")
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
     def test_an_archive_has_the_directory_itself(self) -> None:
         name = "docs/[a]" + "b" * 120
         self.shell("wiki", f"mkdir -p '{name}' empty; echo one > '{name}/note'; chown -R 3000000:34 . ; chmod 2750 '{name}'; chmod 700 . empty")
