@@ -33,8 +33,9 @@ struct Status {
   std::vector<VolumeRestoreResult> items;
   std::vector<std::string> release;  // the containers and services that it leads to, each with its image
   std::vector<std::string> notes;
-  std::string failure;  // why it has not done all that the user has asked for
-  std::string blocker;  // why the current step is being repeated
+  std::string failure;    // why it has not done all that the user has asked for
+  std::string blocker;    // why the current step is being repeated
+  bool can_undo = false;  // this restore, or else the one before it
 };
 
 template <class A>
@@ -60,6 +61,7 @@ void fields(A& a, Status& s) {
   a("Notes", s.notes);
   a("Failure", s.failure);
   a("Blocker", s.blocker);
+  a.opt("CanUndo", s.can_undo);
 }
 
 }  // namespace panal::project_restore

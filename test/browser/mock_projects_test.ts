@@ -127,6 +127,28 @@ clusterTest('a running stack opens with its warnings, and a deployment shows its
   assert.match(await page.locator('.steps').innerText(), /web has exited\s+no such <i>table<\/i>/);
 });
 
+function withBackedUpStack(): World {
+  const world = withStack();
+  world.resources.backups.status.Target = '/mnt/nas';
+  return world;
+}
+
+clusterTest('a failed restore leaves the undo of the earlier one', { hash: '#/projects/tienda', world: withBackedUpStack }, async (page) => {
+  const undone = { Stamp: '1', BackupTime: 0, Step: 'ended', Undo: true, Items: [], Release: [], Notes: [], Failure: '', Blocker: '' };
+  let last: object = { ...undone, Stamp: '2', Failure: 'no space left', CanUndo: true };
+  await page.route('**/backups/projects/tienda', (route) => route.fulfill({ json: last }));
+  await page.route('**/backups/projects/tienda/undo*', (route) => {
+    if (!route.request().url().includes('dry-run')) last = undone;
+    return route.fulfill({ json: undone });
+  });
+  await page.getByRole('link', { name: 'Backups' }).click();
+  const undo = { name: 'Undo the earlier restore' };
+  await page.getByRole('button', undo).click();
+  await page.locator('.confirm-form').getByRole('button', undo).click();
+  await page.getByRole('heading', { name: 'The restore was undone' }).waitFor();
+  await page.getByRole('button', undo).first().waitFor({ state: 'detached' });
+});
+
 clusterTest('a stack history with gaps rolls back, and shows the warnings', { hash: '#/projects/tienda', world: withStack }, async (page) => {
   await page.route('**/tienda/revisions', (route) => route.fulfill({ json: { Revisions: [3, 14].map((n) => ({ Number: n, Time: new Date().toISOString(), Services: 1 })) } }));
   await page.route('**/tienda/diff', (route) => route.fulfill(result({ Plan: [{ act: 'create', kind: 'service', name: 'tienda_cola' }] })));

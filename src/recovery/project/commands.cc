@@ -24,7 +24,8 @@ Result<Status> describe(const State& state) {
                 .position = state.position,
                 .notes = state.notes,
                 .failure = state.failure,
-                .blocker = state.blocker};
+                .blocker = state.blocker,
+                .can_undo = !state.stamp.empty() && (!state.is_undone() || !state.earlier.empty())};
   for (const PlacedItem& placed : state.items)
     status.items.push_back({placed.item.name, placed.node, placed.item.copy.time,
                             state.position.is_undo ? placed.reverted_as

@@ -58,7 +58,9 @@ TEST_CASE("project restore: its undo outlasts later restores until one succeeds"
     state.position = {Step::kEnded, is_undo};
     state.failure = failure;
     REQUIRE(write_state(edit, state));
-    return find_undoable(edit, "shop")->stamp;
+    const std::string stamp = find_undoable(edit, "shop")->stamp;
+    CHECK(describe(*read_state(edit, "shop"))->can_undo == !stamp.empty());
+    return stamp;
   };
   const auto restore = [&](const std::string& stamp, bool is_undone, const std::string& failure) {
     REQUIRE(store_new_restore(edit, {.project = "shop", .stamp = stamp, .position = {Step::kPrepare}}));

@@ -149,7 +149,9 @@ class ComposeTest(ProjectRestoreCase):
         self.panal("rm", "-f", "intruder").check()
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v1 on v1")
 
+        self.assertTrue(self.progress().get("CanUndo"))
         self.restore("--undo", "--yes").check()
+        self.assertNotIn("CanUndo", self.progress())
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v1 on v1", "v2 on v2")
         self.assertEqual(self.files(), ("v2", "new", "new"))
         self.assertFails(self.restore("--undo", "--yes"), "no restore to undo")

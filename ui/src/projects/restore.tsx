@@ -21,6 +21,7 @@ const msg = defineMessages({
   none: ['The target has no backups.', 'El destino no tiene copias.'],
   restore: ['Restore', 'Restaurar'],
   undo: ['Undo the restore', 'Deshacer la restauración'],
+  undoEarlier: ['Undo the earlier restore', 'Deshacer la restauración anterior'],
   go: ['Restore {name}', 'Restaurar {name}'],
   effect: ['The data is downloaded first. Then {name} stops, gets that data, and starts with the release that wrote it. Its present data is set aside, so you can undo this.', 'Primero se descargan los datos. Después {name} se detiene, los recibe y se inicia con la versión que los escribió. Sus datos actuales se apartan, así que puedes deshacerlo.'],
   undoEffect: ['{name} stops, and returns to the data and the release from before the restore.', '{name} se detiene, y vuelve a los datos y a la versión de antes de la restauración.'],
@@ -43,6 +44,8 @@ interface Restore {
   Step: 'prepare' | 'stop' | 'replace' | 'start' | 'clean-up' | 'ended';
   /** The project has, or is getting, its state from before the restore. */
   Undo: boolean;
+  /** With `Undo`, this is about the restore before it. */
+  CanUndo?: boolean;
   Items: Restored[];
   Release: string[];
   Notes: string[];
@@ -53,11 +56,10 @@ interface Restore {
 const pathOf = (name: string): string => `/panal/backups/projects/${encodeURIComponent(name)}`;
 
 /** Without `backup`, it undoes the last restore. */
-function RestoreForm({ name, backup, close }: { name: string; backup?: Backup; close: () => void }) {
+function RestoreForm({ name, title, backup, close }: { name: string; title: string; backup?: Backup; close: () => void }) {
   const { engine } = useViewState().cluster;
   const send = (query = '') => engine.post<Restore>(`${pathOf(name)}/${backup ? 'restore' : 'undo'}${query}`, backup ? { ID: backup.ID } : {});
   const plan = useLoad('plan', () => send('?dry-run=1'), { isOnce: true });
-  const title = backup ? msg('go', { name }) : msg('undo');
   const { Items = [], Release = [], Notes = [] } = plan.value ?? {};
   return (
     <ConfirmForm
@@ -75,17 +77,18 @@ function LastRestore({ name }: { name: string }) {
   const [isUndoing, setUndoing] = useState(false);
   const last = useResource<Restore>(pathOf(name), { pollMs: 2000, ignoresEvents: true }).value;
   if (!last?.Stamp) return null;
-  const { Step, Undo, Failure, Blocker, Notes, BackupTime } = last;
+  const { Step, Undo, CanUndo, Failure, Blocker, Notes, BackupTime } = last;
   const heading = Step !== 'ended' ? Step : Failure ? 'failed' : Undo ? 'undone' : 'restored';
+  const title = msg(Undo ? 'undoEarlier' : 'undo');
   return (
     <section class={`steps restore is-${Step !== 'ended' ? 'working' : Failure ? 'failed' : 'done'}`} role="status">
       <div class="title">
         <h3>{msg(heading, { date: formatDate(BackupTime) })}</h3>
-        {Step === 'ended' && !Undo && <button type="button" class="quiet" aria-expanded={isUndoing} onClick={() => setUndoing(!isUndoing)}>{msg('undo')}</button>}
+        {Step === 'ended' && (!Undo || CanUndo) && <button type="button" class="quiet" aria-expanded={isUndoing} onClick={() => setUndoing(!isUndoing)}>{title}</button>}
       </div>
       {[Failure, Blocker].map((text) => text && <p key={text} class="fault bad">{text}</p>)}
       {Notes.map((text) => <p key={text} class="muted small">{text}</p>)}
-      {isUndoing && <RestoreForm name={name} close={() => setUndoing(false)} />}
+      {isUndoing && <RestoreForm name={name} title={title} close={() => setUndoing(false)} />}
     </section>
   );
 }
@@ -99,7 +102,7 @@ export function ProjectBackups({ name, hasNamesake }: { name: string; hasNamesak
     key: backup.ID,
     text: backupLabel(backup),
     cells: [<>{backupLabel(backup)} <code class="muted">{backup.ID.slice(0, 8)}</code></>],
-    forms: [{ label: msg('restore'), show: (_, close) => <RestoreForm name={name} backup={backup} close={close} /> }],
+    forms: [{ label: msg('restore'), show: (_, close) => <RestoreForm name={name} title={msg('go', { name })} backup={backup} close={close} /> }],
   }));
   return (
     <>
