@@ -30,7 +30,9 @@ std::string Indexes::published_key(const PortConfig& p) {
 // These overloads call `visit` for each index that lists the object, with the object's key in that index.
 void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
   if (n.raft_id != 0) visit(nodes_by_raft_id, std::to_string(n.raft_id));
-  for (const auto& use : n.local_volumes) visit(nodes_by_local_volume, use.volume);
+  // A path is never the name of a volume, so bind mounts share the index.
+  for (const auto* uses : {&n.local_volumes, &n.bind_mounts})
+    for (const auto& use : *uses) visit(nodes_by_local_volume, use.volume);
 }
 
 void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {

@@ -235,9 +235,9 @@ Command record_restored_volume(const Store& store, const BackupItem& item, const
       const auto last = find_local_volume(store, name, owner.service);
       if (last && last->service == owner.service && last->node == store.node(node_id) && !last->has_rejoined)
         continue;
-      for (const auto& [id, node] : store.nodes)
-        if (std::ranges::any_of(node.local_volumes, is_owners) ||
-            std::ranges::any_of(node.bind_mounts, is_owners))
+      for (const std::string& id : store.indexes.nodes_by_local_volume(name))
+        if (std::ranges::any_of(store.node(id)->local_volumes, is_owners) ||
+            std::ranges::any_of(store.node(id)->bind_mounts, is_owners))
           std::erase_if(records_of(edit(id), name), is_owners);
       add_local_volume_record(store, edit(node_id), {name, owner.service, store.index});
     }

@@ -25,6 +25,10 @@ struct Record {
   const Node* node = nullptr;  // null for a record in ClusterSettings::lost_volumes
 };
 
+const std::vector<LocalVolumeUse>& stored_records(const Node& node, const std::string& data_name) {
+  return is_bound_path(data_name) ? node.bind_mounts : node.local_volumes;
+}
+
 // Returns the newest record of the service, or else the newest record of any service.
 std::optional<Record> find_record(const Store& store, const std::string& volume, const std::string& service) {
   std::optional<Record> best;
@@ -36,9 +40,7 @@ std::optional<Record> find_record(const Store& store, const std::string& volume,
         best = Record{&use, node};
   };
   for (const auto& id : store.indexes.nodes_by_local_volume(volume))
-    search(store.node(id)->local_volumes, store.node(id));
-  if (is_bound_path(volume))
-    for (const auto& [id, node] : store.nodes) search(node.bind_mounts, &node);
+    search(stored_records(*store.node(id), volume), store.node(id));
   search(store.cluster.lost_volumes, nullptr);
   return best;
 }
@@ -115,8 +117,7 @@ class RecordWriter {
 
   const LocalVolumeUse* find_on_node_of(const ClusterTask& task, const std::string& name,
                                         const std::string& service) const {
-    const Node& node = *store_.node(task.node_id);
-    const auto& uses = is_bound_path(name) ? node.bind_mounts : node.local_volumes;
+    const auto& uses = stored_records(*store_.node(task.node_id), name);
     const auto found = std::ranges::find_if(uses, is_record_of(name, service));
     return found == uses.end() ? nullptr : &*found;
   }
@@ -148,8 +149,8 @@ class RecordWriter {
     if (!should_run(task) && find_record(store_, path, service)) return;  // as for a volume
     if (find_on_node_of(task, path, service)) return;
     const auto is_record = is_record_of(path, service);
-    for (const auto& [id, node] : store_.nodes)
-      if (std::ranges::any_of(node.bind_mounts, is_record))
+    for (const std::string& id : store_.indexes.nodes_by_local_volume(path))
+      if (std::ranges::any_of(store_.node(id)->bind_mounts, is_record))
         std::erase_if(edit_node(id).bind_mounts, is_record);
     add_local_volume_record(store_, edit_node(task.node_id), {path, service, store_.index});
   }
