@@ -7,11 +7,12 @@
 #include "cli/backup/selection.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "client/backups.h"
 
 namespace panal::cli {
 
 static std::string describe_backup_expiry(const BackupSummary& backup) {
-  const std::string time = backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires);
+  std::string time = backup.expires == WallTime{} ? "" : format_local_rfc3339(backup.expires);
   const int64_t count = backup.expires_after_count;
   if (count == 0) return time;
   const char* noun = count == 1 ? "backup" : "backups";
