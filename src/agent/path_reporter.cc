@@ -14,6 +14,13 @@ namespace panal {
 static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
 static constexpr Duration kRttReportInterval = 30s;  // It grows with the heartbeat interval.
 
+// A probe that arrives early proves no loss: a node that has just joined sends its first ones before this
+// node asks again.
+void judge_silent_path(const NeighborMonitor::Status& status, MonoTime now, NodePath& path) {
+  path.is_down = now - status.changed_at >= kDirectionKnownAfter;
+  path.is_heard = path.is_down && now - status.heard_at < kDirectionKnownAfter;
+}
+
 std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunnel) {
   std::vector<std::string> moved;
   std::map<std::string, std::string> hops;
@@ -47,10 +54,7 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
   if (rounds_.neighbors().silent().contains(node_id) && !status.is_responding) {
-    // If the silent node's own probes still arrive, packets are lost only on the way to it. Otherwise, the
-    // path is neither up nor down until those probes are overdue.
-    path.is_heard = status.heard_at > status.changed_at && now - status.heard_at < kDirectionKnownAfter;
-    path.is_down = path.is_heard || now - status.changed_at >= kDirectionKnownAfter;
+    judge_silent_path(status, now, path);
   } else if (status.has_responded) {
     path.is_up = true;
     path.rtt_us = std::chrono::duration_cast<std::chrono::microseconds>(status.rtt).count();

@@ -10,6 +10,10 @@ namespace panal {
 class KernelNetwork;
 class TunnelPaths;
 
+// Sets `is_down` and `is_heard` of the path to a silent node. The path is neither up nor down until that
+// node's own probes have had time to arrive.
+void judge_silent_path(const NeighborMonitor::Status& status, MonoTime now, NodePath& path);
+
 class PathReporter {
  public:
   PathReporter(KernelNetwork& kernel, const NodeTables& tables, const ProbeRounds& rounds)

@@ -66,6 +66,20 @@ TEST_CASE("probe targets: without an ingress network, the probes use the spare d
   CHECK(targets.policies.at(target_id(2)).trust == Trust::kAfterResponse);
 }
 
+TEST_CASE("a path is not down while a node that has joined slowly sends its first probes") {
+  const MonoTime silent_at{1h};
+  const auto judge = [silent_at](Duration heard_after, Duration elapsed) {
+    NodePath path;
+    judge_silent_path({.changed_at = silent_at, .heard_at = silent_at + heard_after}, silent_at + elapsed,
+                      path);
+    return std::pair(path.is_down, path.is_heard);
+  };
+  CHECK(judge(200ms, 300ms) == std::pair(false, false));
+  CHECK(judge(3s, 4s) == std::pair(true, true));
+  CHECK(judge(-1s, 4s) == std::pair(true, false));
+  CHECK(judge(3s, 8s) == std::pair(true, false));
+}
+
 TEST_CASE("a path report is sent when it changes, but not for each round-trip time") {
   PathReportSender sender;
   const MonoTime start{1h};
