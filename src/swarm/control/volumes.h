@@ -28,8 +28,7 @@ Result<> check_can_adopt(const Store& store, const std::string& name, const std:
 // Fails while a service or an unfinished task uses the volume.
 Result<> check_volume_is_unused(const Store& store, const std::string& name, WallTime now);
 enum class Deletion { kDelayed, kImmediate };
-// The volume must be unused. Its nodes delete their copies after kRemovalDelay, or at once if it has no data
-// or if a manager is too old to keep it.
+// The volume must be unused. Its nodes delete their copies after kRemovalDelay, or at once if it has no data.
 Result<Command> remove_volume(const Context& context, const std::string& name,
                               Deletion deletion = Deletion::kDelayed);
 // Returns the removed volumes that have this name now, or else those that had it before.

@@ -10,16 +10,9 @@
 
 namespace panal::replication {
 
-// Returns the ranges of the chunk around the blocks at the ascending offsets `omitted`.
-static std::vector<FileRange> ranges_without(const FileChunk& chunk, const std::vector<int64_t>& omitted) {
-  std::vector<FileRange> ranges;
-  int64_t begin = chunk.offset;
-  for (const int64_t offset : omitted) {
-    if (begin < offset) ranges.push_back({begin, offset});
-    begin = offset + kChecksumBlockBytes;
-  }
-  if (const int64_t end = chunk.offset + std::ssize(chunk.bytes); begin < end) ranges.push_back({begin, end});
-  return ranges;
+static std::vector<FileRange> whole_range_of(const FileChunk& chunk) {
+  if (chunk.bytes.empty()) return {};
+  return {{chunk.offset, chunk.offset + std::ssize(chunk.bytes)}};
 }
 
 void ChunkVerifier::begin_file(const FileEntry& entry, const FileEntry* source,
@@ -61,19 +54,18 @@ Result<> ChunkVerifier::keep_for_repair(int64_t offset, std::string_view block) 
 
 // Replaces each damaged block with the receiver's if that has the recorded checksum, and returns the others.
 Result<std::vector<int64_t>> ChunkVerifier::recover(FileChunk& chunk, const std::vector<int64_t>& damaged,
-                                                    const std::optional<ChunkResponse>& response) {
-  std::string theirs = response ? response->bytes : "";
+                                                    const ChunkResponse& response) {
+  std::string theirs = response.bytes;
   theirs.resize(chunk.bytes.size());
   std::vector<int64_t> remaining;
   for (const int64_t offset : damaged) {
     const auto position = static_cast<size_t>(offset - chunk.offset);
     const std::string block = theirs.substr(position, kChecksumBlockBytes);
     TRY(const auto still_damaged, checksums_->find_damage(offset, block));
-    if (response && still_damaged.empty()) {
+    if (still_damaged.empty()) {
       chunk.bytes.replace(position, block.size(), block);
       chunk.data = {{chunk.offset, chunk.offset + std::ssize(chunk.bytes)}};
-    } else if (options_.policy != Policy::kTrustSender || !response) {
-      // A receiver that cannot be asked may have the right data, so not even trust accepts the damage.
+    } else if (options_.policy != Policy::kTrustSender) {
       report(result_.unrecovered);
       remaining.push_back(offset);
       continue;
@@ -85,12 +77,10 @@ Result<std::vector<int64_t>> ChunkVerifier::recover(FileChunk& chunk, const std:
 
 // `chunk` differs from the receiver's, and fails no checksum of the sender. That alone proves nothing,
 // because the data may have been damaged before its checksums were recorded.
-bool ChunkVerifier::is_receiver_wrong(const FileChunk& chunk,
-                                      const std::optional<ChunkResponse>& response) const {
+bool ChunkVerifier::is_receiver_wrong(const FileChunk& chunk, const ChunkResponse& response) const {
   if (was_source_modified_ && checksums_) return true;
-  if (!response) return false;
-  return response->checksums == block_checksums(chunk.bytes) &&
-         response->checksums != block_checksums(response->bytes);
+  return response.checksums == block_checksums(chunk.bytes) &&
+         response.checksums != block_checksums(response.bytes);
 }
 
 Result<std::vector<FileRange>> ChunkVerifier::resolve(FileChunk& chunk,
@@ -99,20 +89,15 @@ Result<std::vector<FileRange>> ChunkVerifier::resolve(FileChunk& chunk,
   std::vector<FileRange> nothing;
   TRY(const auto damaged, find_damage(chunk));
   if (damaged.empty() && ours == theirs) return nothing;
-  if (damaged.empty() && options_.policy == Policy::kUpdate) return ranges_without(chunk, {});
+  if (damaged.empty() && options_.policy == Policy::kUpdate) return whole_range_of(chunk);
 
-  std::optional<ChunkResponse> response;
-  if (options_.ask) {
-    TRY(response, options_.ask({source_path_, chunk.offset}));
-  }
+  TRY(const ChunkResponse response, options_.ask({source_path_, chunk.offset}));
   TRY(const auto remaining, recover(chunk, damaged, response));
   if ((damaged.empty() ? ours : chunk.digest()) == theirs) return nothing;
-  // A receiver that cannot respond may have the right data for the damaged blocks, so it keeps them.
-  if (options_.policy == Policy::kUpdate)
-    return response ? ranges_without(chunk, {}) : ranges_without(chunk, remaining);
+  if (options_.policy == Policy::kUpdate) return whole_range_of(chunk);
   if (!remaining.empty()) return nothing;
   if (options_.policy == Policy::kTrustSender || is_receiver_wrong(chunk, response))
-    return ranges_without(chunk, {});
+    return whole_range_of(chunk);
   report(result_.undecided);
   return nothing;
 }

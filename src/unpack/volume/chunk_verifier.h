@@ -20,7 +20,6 @@ class ChunkVerifier {
   };
   struct Options {
     Policy policy = Policy::kUpdate;
-    // It is null if the receiver's release cannot respond.
     std::function<Result<ChunkResponse>(const ChunkRequest&)> ask;
     std::string repairs_dir;  // See repairs_path().
   };
@@ -40,9 +39,9 @@ class ChunkVerifier {
  private:
   Result<std::vector<int64_t>> find_damage(const FileChunk& chunk) const;
   Result<std::vector<int64_t>> recover(FileChunk& chunk, const std::vector<int64_t>& damaged,
-                                       const std::optional<ChunkResponse>& response);
+                                       const ChunkResponse& response);
   Result<> keep_for_repair(int64_t offset, std::string_view block);
-  bool is_receiver_wrong(const FileChunk& chunk, const std::optional<ChunkResponse>& response) const;
+  bool is_receiver_wrong(const FileChunk& chunk, const ChunkResponse& response) const;
   // Adds the current file to a list, unless it is there already.
   void report(PathList& list);
 
