@@ -38,7 +38,7 @@ class RehearsalTest(RecoveryCase):
         self.target = self.storage.directory()
         key = self.set_target(self.target)
         self.panal("backup", "check").check()  # It follows the expiry, so the original then writes no more.
-        self.panal("alerts", "rm", channel, "heartbeat").check()
+        self.panal("alerts", "rm", "heartbeat", channel).check()  # In the other order, the channel's removal would cause one more heartbeat.
         self.stored = digests(self.target.directory)
         self.receiver.deliveries.clear()
         output = self.panal("backup", "restore", self.target.url, "--key-file", key, "--test", *flags, node=2).check().out
