@@ -55,7 +55,7 @@ struct Indexes {
   Index services_by_network;  // By the ID or name in the spec.
   Index services_by_secret, services_by_config;
   Index nodes_by_raft_id;  // The key is decimal.
-  // By the name of each `local` volume that services have used on the node; see Node::local_volumes.
+  // By each name in Node::local_volumes, and each path in Node::bind_mounts.
   Index nodes_by_local_volume;
   Index services_by_volume;  // By the name of each named volume, whatever its driver.
   Index volumes_by_name;     // Excludes the volumes that are being removed.
