@@ -24,7 +24,8 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
                [this](const Peer& peer) { return check_permitted(peer.node_id == deps_.swarm.node_id()); },
                std::bind_front(&ProjectServices::carry_out, this),
                std::bind_front(&ProjectServices::observe, this)}),
-      jobs_(loop, api, client_path_, options.exec_root + "/jobs") {
+      jobs_(loop, api, client_path_, options.exec_root + "/jobs"),
+      last_runs_(loop, deps_.containers, options.data_root) {
   for (const std::string mode : {"prepare", "operate"}) {
     const auto handler = [this, mode](ApiDeps&, Call& call) { return handle_home_job(mode, call); };
     api.route("POST", "/panal/projects/" + mode, Access::kAdmin, handler);

@@ -3,6 +3,7 @@
 #pragma once
 #include "api/api.h"
 #include "daemon/config/options.h"
+#include "daemon/last_runs.h"
 #include "daemon/project_jobs.h"
 #include "node/home_server.h"
 #include "sys/http/server.h"
@@ -41,6 +42,7 @@ class ProjectServices {
   bool is_listening_ = false;
   HomeServer server_;
   ProjectJobs jobs_;
+  LastRuns last_runs_;
 };
 
 }  // namespace panal

@@ -99,7 +99,10 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
       return m.name == value || m.destination == value || (m.type == "bind" && shown_source(m) == value);
     });
   };
-  return filters.matches_regex("id", c.id) &&
+  const auto joins = [&](const std::string& id) {
+    return std::ranges::count(namespace_dependencies(c), id) > 0;
+  };
+  return filters.matches_regex("id", c.id) && filters.matches_any("panal.joins", joins) &&
          (filters.matches_regex("name", c.name) || filters.matches_regex("name", "/" + c.name)) &&
          filters.matches_exactly("status", std::string(name_of(c.state.phase))) &&
          (!filters.has("exited") || c.state.phase == Phase::kExited) &&
@@ -123,7 +126,7 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(),
                         {"id", "name", "label", "status", "exited", "health", "network", "volume", "ancestor",
-                         "before", "since", "is-task", "publish", "expose", "isolation"}));
+                         "before", "since", "is-task", "publish", "expose", "isolation", "panal.joins"}));
   CO_TRYV(check_filters(filters));
   const int64_t limit = parse_int(call.request().param("limit", "0")).value_or(0);
   // As in Docker, a limit or a status filter also selects stopped containers.
@@ -227,6 +230,23 @@ static Task<Result<>> handle_rename(ApiDeps& deps, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   co_return co_await deps.containers.updates().rename(live, call.request().param("name"));
 }
+
+struct RejoinRequest {
+  std::string from, to;
+};
+template <class A>
+void fields(A& a, RejoinRequest& request) {
+  a("From", request.from);
+  a("To", request.to);
+}
+
+static Task<Result<>> handle_rejoin(ApiDeps& deps, Call& call) {
+  CO_TRY(const Json body, co_await read_json_body(call));
+  CO_TRY(const auto request, from_json<RejoinRequest>(body));
+  CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
+  co_return co_await deps.containers.updates().rejoin(live, request.from, request.to);
+}
+
 static constexpr const char* kImmutableFields[] = {
     "CgroupParent",      "Devices",          "DeviceCgroupRules", "DeviceRequests",
     "KernelMemoryTCP",   "MemorySwappiness", "OomKillDisable",    "Init",
@@ -349,6 +369,7 @@ void add_container_routes(Api& api, const std::shared_ptr<AttachedExits>& exits)
   api.route("POST", "/containers/{}/update", Access::kAdmin, handle_update_container,
             RouteScope::kSwarmTasks);
   api.route("POST", "/containers/{}/rename", Access::kAdmin, handle_rename, RouteScope::kSwarmTasks);
+  api.route("POST", "/panal/containers/{}/rejoin", Access::kAdmin, handle_rejoin);
   api.route("POST", "/containers/{}/resize", {Access::kControl, Subject::kContainer}, handle_resize,
             RouteScope::kSwarmTasks);
   api.route("DELETE", "/containers/{*}", Access::kAdmin, std::bind_front(handle_remove_container, exits),

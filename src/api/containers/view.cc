@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "container/compose_labels.h"
 #include "engine/containers/image_use.h"
 #include "engine/logs/json_file_writer.h"
 #include "model/container_json.h"
@@ -189,6 +190,16 @@ static Json graph_driver_json(ApiDeps& deps, const Container& c) {
                         {"UpperDir", rootfs + "/diff"},
                         {"WorkDir", rootfs + "/work"}};
   return JsonObject{{"Name", "overlay2"}, {"Data", data}};
+}
+
+Json container_last_run(const Container& c) {
+  JsonObject labels;
+  for (const auto& [key, value] : c.config.labels)
+    if (key.starts_with(kComposeLabelPrefix)) labels[key] = value;
+  return JsonObject{{"Image", shown_image_id(c)},
+                    {"Config", JsonObject{{"Image", c.config.image}, {"Labels", std::move(labels)}}},
+                    {"Mounts", mounts_json(c)},
+                    {"State", JsonObject{{"StartedAt", rfc3339(c.state.started_at)}}}};
 }
 
 Json container_inspect(ApiDeps& deps, const LiveContainer& live) {

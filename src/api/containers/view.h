@@ -6,6 +6,8 @@
 namespace panal {
 
 Json container_inspect(ApiDeps& deps, const LiveContainer& live);
+// The part of the inspect view that says what the container has run from.
+Json container_last_run(const Container& c);
 // `links` holds the link names of all containers, so that a list computes them only once.
 Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links);
 // The two views above are those of API 1.51. These functions adapt them to API 1.`minor`.

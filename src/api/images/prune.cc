@@ -1,6 +1,7 @@
-// Prunes images, and previews what a prune would remove.
+// Prunes images, previews what a prune would remove, and releases single images by the same rule.
 #include <algorithm>
 
+#include "api/body.h"
 #include "api/images/images.h"
 #include "engine/containers/image_use.h"
 #include "engine/disk/disk_usage.h"
@@ -23,7 +24,25 @@ struct ImagePrunePlan {
   }
 };
 
+struct ReleaseRequest {
+  std::vector<std::string> ids;
+};
+template <class A>
+void fields(A& a, ReleaseRequest& request) {
+  a("IDs", request.ids);
+}
+
 }  // namespace
+
+// Returns the use that keeps an image from being pruned.
+static Images::InUse find_prune_users(ApiDeps& deps, std::set<std::string> service_images) {
+  return [&deps, service_images = std::move(service_images)](const std::string& image, bool& running) {
+    std::string user = deps.containers.records().container_using_image(image, running);
+    if (service_images.contains(image)) user = "of a service";
+    running |= !user.empty();  // a stopped container also prevents pruning
+    return user;
+  };
+}
 
 // Returns the tags that `image prune -a` removes from an image in use. Tags that containers refer to are
 // kept. If there is no such tag, the last one is kept.
@@ -57,12 +76,7 @@ static Task<Result<ImagePrunePlan>> plan_image_prune(ApiDeps& deps, const HttpRe
   const std::set<std::string> service_images =
       co_await find_service_images(deps.swarm, deps.images, deps.layers);
   ImagePrunePlan plan;
-  plan.in_use = [&deps, service_images](const std::string& image, bool& running) {
-    std::string user = deps.containers.records().container_using_image(image, running);
-    if (service_images.contains(image)) user = "of a service";
-    running |= !user.empty();  // a stopped container also prevents pruning
-    return user;
-  };
+  plan.in_use = find_prune_users(deps, service_images);
   for (const NamedImage& named : deps.images.catalog().list()) {
     const Image& image = *named.image;
     const std::string& id = named.id();
@@ -96,6 +110,47 @@ static Task<Result<>> prune_images(ApiDeps& deps, Call& call) {
   deps.events.publish("image", "prune", "", {{"reclaimed", std::to_string(reclaimed)}});
   co_return co_await call.reply_json(
       200, JsonObject{{"ImagesDeleted", null_if_empty(deleted)}, {"SpaceReclaimed", reclaimed}});
+}
+
+// ---- The release
+
+// Returns the images that removing these may delete: themselves, their variants and their build steps.
+static std::set<std::string> with_variants_and_parents(const ImageCatalog& catalog,
+                                                       const std::vector<std::string>& ids) {
+  std::set<std::string> all;
+  for (const std::string& id : ids) {
+    const auto named = catalog.resolve(id);
+    if (!named) continue;
+    if (named->multi) all.insert(named->id());
+    for (const NamedImage& variant : catalog.variants_of(*named))
+      for (const Image* image = variant.image; image && all.insert(image->id).second;)
+        image = catalog.get(image->parent);
+  }
+  return all;
+}
+
+static Task<Result<>> release_images(ApiDeps& deps, Call& call) {
+  CO_TRY(const Json body, co_await read_json_body(call));
+  CO_TRY(const auto request, from_json<ReleaseRequest>(body));
+  for (const std::string& id : request.ids)
+    if (!is_valid_digest(id)) co_return fail(Code::kInvalid, "not a full image ID: " + id);
+  const ImageCatalog& catalog = deps.images.catalog();
+  const std::set<std::string> affected = with_variants_and_parents(catalog, request.ids);
+  const ImagePrunePlan plan{
+      .candidates = request.ids,
+      .in_use = find_prune_users(
+          deps, co_await find_service_images(deps.swarm, deps.images, deps.layers, &affected))};
+  for (const std::string& id : plan.candidates) {
+    // An image that has arrived since `affected` was listed has not been checked.
+    const auto named = catalog.resolve(id);
+    if (!named || !affected.contains(named->id()) || named->is_hidden() || plan.is_used(named->id()))
+      continue;
+    // An image that cannot be removed is reported as kept.
+    (void)co_await deps.images.remove(named->id(), /*force=*/true, Images::Parents::kRemove, plan.in_use);
+  }
+  std::vector<std::string> kept = request.ids;
+  std::erase_if(kept, [&catalog](const std::string& id) { return !catalog.resolve(id); });
+  co_return co_await call.reply_json(200, JsonObject{{"Kept", json_array(kept)}});
 }
 
 // ---- The preview
@@ -168,6 +223,7 @@ static Task<Result<>> preview_image_prune(ApiDeps& deps, Call& call) {
 
 void add_image_prune_routes(Api& api) {
   api.route("POST", "/images/prune", Access::kAdmin, prune_images);
+  api.route("POST", "/panal/images/release", Access::kAdmin, release_images);
   api.route("GET", "/panal/image-prune-preview", Access::kAdmin, preview_image_prune);
 }
 

@@ -82,6 +82,19 @@ Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const Upda
   co_return host;
 }
 
+Task<Result<>> ContainerUpdates::rejoin(LivePtr live, std::string from, std::string to) {
+  if (from.empty() || to.empty()) co_return fail(Code::kInvalid, "both From and To must name a container");
+  const auto lock = co_await live->mutex.lock(host_.loop);
+  CO_TRY(const LivePtr owner, deps_.records.find(to));
+  if (owner == live) co_return fail(Code::kInvalid, "a container cannot join its own namespaces");
+  CO_TRYV(deps_.records.update(live, [&](Container& record) {
+    for (std::string* mode : {&record.host.network_mode, &record.host.pid_mode, &record.host.ipc_mode})
+      if (joined_container(*mode) == from) *mode = "container:" + owner->record.id;
+  }));
+  deps_.events.emit(live->record, "update");
+  co_return co_await deps_.records.sync(live);
+}
+
 Task<Result<>> ContainerUpdates::remove_link(std::string name) {
   if (name.starts_with('/')) name.erase(0, 1);
   const size_t slash = name.find('/');

@@ -20,6 +20,9 @@ class ContainerUpdates {
   // Changes the limits and the restart policy immediately. Returns warnings about limits that the kernel does
   // not support.
   Task<Result<std::vector<std::string>>> update(LivePtr live, UpdateRequest request);
+  // Replaces "container:`from`" in the network, PID and IPC modes. `from` need not exist. A running container
+  // stays in its namespaces until its next start.
+  Task<Result<>> rejoin(LivePtr live, std::string from, std::string to);
   // Removes a link such as "web/db".
   Task<Result<>> remove_link(std::string name);
   // Turns a build container into an ordinary one that outlives the build.

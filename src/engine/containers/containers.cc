@@ -20,7 +20,7 @@ Containers::Containers(Deps deps, ContainerSettings settings)
       bundles_(host_, {records_, conmon_pool_, logs_, links_, etc_files_, mounts_, networking_}),
       execs_(host_, {records_, events_, links_, conmon_pool_}),
       health_checks_(deps.loop, execs_),
-      remover_(host_, {deps.images, deps.volumes, records_, conmon_pool_, execs_}),
+      remover_(host_, {deps.images, deps.volumes, records_, conmon_pool_, execs_, before_removal}),
       driver_(host_, {records_, events_, bundles_, health_checks_, remover_}),
       lifecycle_(host_, {records_, events_, driver_}),
       mount_resolver_(host_, {deps.images, deps.volumes, records_}),

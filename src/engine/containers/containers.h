@@ -83,6 +83,8 @@ class Containers {
 
   // Emitted after each change of a container's state, health or networks.
   Signal<const Container&> changed;
+  // If it is set, a removal awaits it before it deletes anything.
+  std::function<Task<void>(LivePtr)> before_removal;
 
  private:
   Task<void> adopt_container(LivePtr live);

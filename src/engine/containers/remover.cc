@@ -16,6 +16,7 @@ static constexpr size_t kMaxHoldingRemovals = 64;
 
 Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers leftovers) {
   const Container& c = live->record;
+  if (deps_.before_removal) co_await deps_.before_removal(live);
   // The size 0 removes the quota of --storage-opt. A failure is ignored, because a quota that remains limits
   // nothing once the directory is gone.
   if (!c.host.storage_opt.empty()) (void)host_.settings.set_quota(host_.paths.rootfs(c), 0);

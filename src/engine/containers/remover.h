@@ -16,6 +16,7 @@ class ContainerRemover {
     Records& records;
     const ConmonPool& conmon_pool;
     Execs& execs;
+    const std::function<Task<void>(LivePtr)>& before_removal;  // may be empty
   };
   ContainerRemover(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 

@@ -155,7 +155,8 @@ Task<Result<std::string>> ImageCensus::on_copies(std::string request) {
 // ---- Pruning
 
 // Lists each image under its own names only, because a variant may belong to used and unused indexes.
-static std::vector<CensusImage> describe_all(const Images& images, const LayerStore& layers) {
+static std::vector<CensusImage> describe_images(const Images& images, const LayerStore& layers,
+                                                const std::set<std::string>* among) {
   std::vector<CensusImage> all;
   const auto add = [&all](const auto& record, std::vector<std::string> digests) {
     digests.insert(digests.end(), {record.id, record.pushed_digest});
@@ -163,8 +164,10 @@ static std::vector<CensusImage> describe_all(const Images& images, const LayerSt
     all.push_back({record.id, {std::move(digests), record.tags}});
   };
   for (const auto& [id, image] : images.all())
-    add(image, {image.manifest_digest, image.index.empty() ? "" : layers.sha256(image.index)});
-  for (const auto& [id, multi] : images.catalog().multi_platform()) add(multi, {});
+    if (!among || among->contains(id))
+      add(image, {image.manifest_digest, image.index.empty() ? "" : layers.sha256(image.index)});
+  for (const auto& [id, multi] : images.catalog().multi_platform())
+    if (!among || among->contains(id)) add(multi, {});
   return all;
 }
 
@@ -192,10 +195,11 @@ static Task<Result<std::set<std::string>>> select_used(SwarmNode& swarm, std::ve
 }
 
 Task<std::set<std::string>> find_service_images(SwarmNode& swarm, const Images& images,
-                                                const LayerStore& layers) {
+                                                const LayerStore& layers,
+                                                const std::set<std::string>* among) {
   std::set<std::string> kept;
   if (!swarm.is_member()) co_return kept;
-  auto used = co_await select_used(swarm, describe_all(images, layers));
+  auto used = co_await select_used(swarm, describe_images(images, layers, among));
   if (used) co_return std::move(*used);
 
   log::warn("keeping the images that no registry has, because services may use them",

@@ -49,8 +49,9 @@ class ImageCensus {
 
 // Returns the IDs of this node's images and multi-platform images that a prune must keep for the swarm: those
 // that a service's current or previous spec or a live task names. If no manager responds, it returns all
-// images that may exist in no registry.
+// images that may exist in no registry. With `among`, it examines only those IDs.
 Task<std::set<std::string>> find_service_images(SwarmNode& swarm, const Images& images,
-                                                const LayerStore& layers);
+                                                const LayerStore& layers,
+                                                const std::set<std::string>* among = nullptr);
 
 }  // namespace panal

@@ -1,0 +1,101 @@
+"""What the engine provides for deployments: the last run of a service, shared namespaces and the release of images."""
+
+import json
+import os
+import urllib.parse
+
+from case import EngineCase, OwnHostCase
+from projects.fixture import PROJECT_LABEL, Copy, service
+
+QUIET = ("--stop-timeout", "0", "alpine", "sleep", "999")
+
+
+def labels(project, name, oneoff="False"):
+    return ("-l", f"{PROJECT_LABEL}={project}", "-l", f"com.docker.compose.service={name}", "-l", f"com.docker.compose.oneoff={oneoff}")
+
+
+class LastRunTest(OwnHostCase):
+    def setUp(self):
+        super().setUp()
+        self.state = os.path.join(self.host.data_root, "project-state")
+        os.makedirs(os.path.join(self.state, "shop"))
+        self.path = os.path.join(self.state, "shop/last-run/db.json")
+
+    def test_the_latest_run_is_recorded_whichever_is_removed_last(self):
+        for name in ("old", "new"):
+            self.docker("run", "--name", name, *labels("shop", "db"), "-l", "token=secret", "-v", f"{name}:/data", "alpine", "true").check()
+        new = self.host.inspect("new")
+        self.docker("rm", "new").check()
+        self.docker("container", "prune", "-f").check()
+        del new["Config"]["Labels"]["token"]
+        with open(self.path) as file:
+            self.assertEqual(json.load(file), {"Image": new["Image"], "Config": {"Image": "alpine", "Labels": new["Config"]["Labels"]},
+                                               "Mounts": new["Mounts"], "State": {"StartedAt": new["State"]["StartedAt"]}})
+        self.assertEqual(os.stat(self.path).st_mode & 0o777, 0o600)
+
+    def test_other_containers_leave_nothing(self):
+        self.docker("rm", self.docker("create", *labels("shop", "db"), "alpine").check().line).check()
+        for other in (labels("shop", "db", "True"), labels("blog", "db"), labels("shop", "../db"), labels("shop", ""), labels(".", "db")):
+            self.docker("run", "--rm", *other, "alpine", "true").check()
+        self.assertEqual([(path, files) for path, _, files in os.walk(self.state)], [(self.state, []), (self.state + "/shop", [])])
+
+    def test_a_failed_write_does_not_fail_the_removal(self):
+        os.makedirs(self.path)
+        self.docker("run", "--name", "db", *labels("shop", "db"), "alpine", "true").check()
+        self.docker("rm", "db").check()
+        self.assertIn("failed to record the last run", self.host.engine_log())
+
+
+class RejoinTest(EngineCase):
+    def owner(self, name):
+        return self.docker("run", "-d", "--name", name, "--hostname", name, "--dns-search", f"{name}.test", "--ipc", "shareable", *QUIET).check().line
+
+    def joiners(self, *ids):
+        query = urllib.parse.quote(json.dumps({"panal.joins": ids}))
+        return sorted(c["Names"][0][1:] for c in self.host.api("GET", f"/containers/json?all=1&filters={query}").expect().json)
+
+    def rejoin(self, name, old, new):
+        return self.host.api("POST", f"/panal/containers/{name}/rejoin", {"From": old, "To": new}).status
+
+    def test_a_restart_joins_the_new_owner(self):
+        old, new = self.owner("old"), self.owner("new")
+        self.docker("run", "-d", "--rm", "--name", "app", *(f"--{kind}=container:old" for kind in ("network", "pid", "ipc")), *QUIET).check()
+        self.docker("create", "--name", "debug", "--pid", "container:old", "--ipc", "container:new", *QUIET).check()
+        self.assertEqual((self.joiners(old), self.joiners(new), self.joiners("absent", new)), (["app", "debug"], ["debug"], ["debug"]))
+        self.assertEqual([self.rejoin("app", old, to) for to in ("absent", "app", "")], [404, 400, 400])
+
+        self.host.exec("app", "touch", "/kept").check()
+        self.assertEqual(self.rejoin("app", old, new), 204)
+        self.docker("restart", "app").check()
+        self.docker("rm", "-f", "old").check()
+        self.assertEqual(self.rejoin("debug", old, new), 204)
+        self.host.kill9()
+        self.host.start()
+        self.docker("start", "debug").check()
+
+        self.assertEqual((self.joiners(old), self.joiners(new)), ([], ["app", "debug"]))
+        script = "cat /etc/hostname /etc/hosts /etc/resolv.conf; hostname; for kind in net pid ipc; do readlink /proc/self/ns/$kind; done"
+        self.assertEqual(self.host.exec("app", "sh", "-c", script).check().out, self.host.exec("new", "sh", "-c", script).check().out)
+        self.host.exec("app", "test", "-e", "/kept").check()
+
+
+class ReleaseTest(OwnHostCase):
+    def release(self, *ids):
+        return self.host.api("POST", "/panal/images/release", {"IDs": ids})
+
+    def test_only_images_that_nothing_needs_are_removed(self):
+        shop = Copy(self.host, "/srv/shop")
+        ids = {}
+        for name in ("unused", "stopped", "revision", "unnamed"):
+            shop.write("Dockerfile", f"FROM alpine\nLABEL name={name}\n")
+            ids[name] = shop.panal("build", "-q", "-t", name, "-t", f"{name}:2", ".").check().line
+        self.docker("create", "stopped").check()
+        self.docker("swarm", "init", "--advertise-addr", "127.0.0.1").check()
+        for image in ("revision", "alpine"):
+            shop.describe(app=service(image=image))
+            shop.deploy("--yes").check()
+
+        self.assertEqual(self.release(ids["unused"], "unnamed").status, 400)
+        response = self.release(ids["unused"], ids["stopped"], ids["revision"], "sha256:" + "0" * 64)
+        self.assertEqual(response.expect().json, {"Kept": [ids["stopped"], ids["revision"]]})
+        self.assertEqual(set(self.docker("images", "--format", "{{.Repository}}").lines), {"alpine", "stopped", "revision", "unnamed"})
