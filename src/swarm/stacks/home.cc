@@ -59,6 +59,16 @@ bool is_one_time_at_home(const RecordedHome& recorded, const HomeService& servic
   return service.must_complete || std::ranges::count(recorded.one_time, service.name) > 0;
 }
 
+const PriorService& find_prior_service(const HomeProgress& progress, const std::string& service) {
+  static const PriorService kAbsent;
+  return progress.prior && progress.prior->contains(service) ? progress.prior->at(service) : kAbsent;
+}
+
+bool stays_down(const StackDeployment& deployment, const std::string& service) {
+  return deployment.undo &&
+         find_prior_service(deployment.home, service).condition == PriorService::Condition::kStopped;
+}
+
 std::string find_running_home_job(const StackHistory& history, const StackDeployment& deployment) {
   if (deployment.current_plan().restored_revision || !deployment.is_active()) return {};
   for (const auto& [name, verdict] : deployment.home.verdicts)
@@ -124,7 +134,7 @@ static HomeOrder make_home_order(const StackHistory& history, const StackDeploym
   for (const HomeService& service : current.release.services)
     if (is_one_time_at_home(current, service))
       order.withheld.push_back(service.name);
-    else if (run.action == HomeAction::kReturn)
+    else if (run.action == HomeAction::kReturn && !stays_down(deployment, service.name))
       order.resumed.push_back(service.name);
   if (const std::string prefix = scope_home_service(history, "");
       deployment.failure.service.starts_with(prefix))

@@ -19,6 +19,10 @@ std::string scope_home_service(const StackHistory& history, const std::string& s
 const HomeService* find_home_service(const StackHistory& history, const std::string& scoped_name);
 // Whether the service at home is not run again by a rollback or an undo.
 bool is_one_time_at_home(const RecordedHome& recorded, const HomeService& service);
+// A service that had no container counts as stopped.
+const PriorService& find_prior_service(const HomeProgress& progress, const std::string& service);
+// Whether the deployment's undo is to leave the service down, because it did not run before.
+bool stays_down(const StackDeployment& deployment, const std::string& service);
 // Returns the name in the stack of a one-time command that the deployment runs at home, or an empty string.
 std::string find_running_home_job(const StackHistory& history, const StackDeployment& deployment);
 

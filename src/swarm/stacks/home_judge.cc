@@ -37,7 +37,11 @@ class HomeObserver {
  public:
   HomeObserver(const StackHistory& history, const StackDeployment& deployment, const HomeResponse& response,
                WallTime now)
-      : deployment_(deployment), current_(history.current_home()), progress_(deployment.home), now_(now) {
+      : deployment_(deployment),
+        current_(history.current_home()),
+        newer_(find_newer_home(history, deployment)),
+        progress_(deployment.home),
+        now_(now) {
     for (const HomeContainer& container : response.containers)
       containers_[container.facts.service].push_back(&container);
     if (progress_.open_run() && response.result) {
@@ -46,7 +50,7 @@ class HomeObserver {
     }
   }
 
-  HomeProgress observe() && {
+  HomeObservation observe() && {
     if (!progress_.prior) {
       progress_.prior.emplace();
       for (const auto& [name, containers] : containers_)
@@ -54,21 +58,29 @@ class HomeObserver {
     }
     // The result is decided before these two, so they must not change it.
     if (!current_ || progress_.find_run(HomeAction::kPrune) || progress_.find_run(HomeAction::kReturn))
-      return std::move(progress_);
+      return {std::move(progress_)};
 
     std::map<std::string, HomeVerdict> verdicts;
     for (const HomeRun& run : progress_.runs)
       for (const std::string& name : run.services)
         if (const HomeService* service = current_->release.find(name)) verdicts[name] = judge(*service, run);
     progress_.verdicts = std::move(verdicts);
-    return std::move(progress_);
+    return {std::move(progress_), std::move(left_down_)};
   }
 
  private:
   const PriorService& prior_of(const std::string& service) const {
-    static const PriorService kNew;
-    const auto found = progress_.prior->find(service);
-    return found == progress_.prior->end() ? kNew : found->second;
+    return find_prior_service(progress_, service);
+  }
+
+  // The failed deployment may have run a container that the undo keeps. One that the undo has created has
+  // ended only if a home before 0.23.0 has started it.
+  bool is_at_rest(const HomeService& service, const HomeContainer* container) const {
+    const ContainerStatus status = container->facts.status;
+    const HomeService* newer = newer_ ? newer_->release.find(service.name) : nullptr;
+    const bool is_kept = !newer || newer->fingerprint == service.fingerprint;
+    const bool has_ended = status == ContainerStatus::kExited || status == ContainerStatus::kNotStarted;
+    return !container->is_up && (has_ended ? is_kept : status == ContainerStatus::kStopped);
   }
 
   bool may_wait_for_another(const HomeService& waiting) const {
@@ -137,7 +149,7 @@ class HomeObserver {
     return {kServing, "converged"};
   }
 
-  HomeVerdict judge(const HomeService& service, const HomeRun& run) const {
+  HomeVerdict judge(const HomeService& service, const HomeRun& run) {
     using enum HomeState;
     const auto found = containers_.find(service.name);
     const ObservedContainers containers = found == containers_.end() ? ObservedContainers() : found->second;
@@ -156,25 +168,32 @@ class HomeObserver {
     // Until the run ends, the containers may still be those of another release.
     if (!run.has_ended())
       return worst.state == kJob || worst.state == kStarting ? worst : HomeVerdict{kWaiting, "starting"};
-    const bool is_stopped_on_purpose = service.replicas == 0;
-    if (is_stopped_on_purpose) worst = {kServing, "not running"};
-    if (run.action == HomeAction::kRestore && is_one_time_at_home(*current_, service))
+    const bool is_restored = run.action == HomeAction::kRestore;
+    if (is_restored && is_one_time_at_home(*current_, service)) {
       worst = {kFinished, "not run again"};
+    } else if (service.replicas == 0) {
+      worst = {kServing, "not running"};
+    } else if (is_restored && stays_down(deployment_, service.name) &&
+               std::ranges::all_of(containers, std::bind_front(&HomeObserver::is_at_rest, this, service))) {
+      worst = {kServing, "not running, as before"};
+      left_down_.push_back(service.name);
+    }
     for (const HomeContainer* container : containers) worst.containers.push_back(container->facts.id);
     return worst;
   }
 
   const StackDeployment& deployment_;
-  const RecordedHome* const current_;
+  const RecordedHome *const current_, *const newer_;
   HomeProgress progress_;
   const WallTime now_;
   std::map<std::string, ObservedContainers> containers_;  // by service
+  std::vector<std::string> left_down_;
 };
 
 }  // namespace
 
-HomeProgress observe_home(const StackHistory& history, const StackDeployment& deployment,
-                          const HomeResponse& response, WallTime now) {
+HomeObservation observe_home(const StackHistory& history, const StackDeployment& deployment,
+                             const HomeResponse& response, WallTime now) {
   return HomeObserver(history, deployment, response, now).observe();
 }
 

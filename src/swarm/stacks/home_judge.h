@@ -9,9 +9,13 @@ namespace panal::stacks {
 // A container may restart for this long while another one that it needs is starting.
 constexpr Duration kHomeRestartGrace = std::chrono::minutes(1);
 
+struct HomeObservation {
+  HomeProgress progress;
+  std::vector<std::string> left_down = {};  // the services that an undo has rightly not started
+};
 // Returns the deployment's progress after the response.
-HomeProgress observe_home(const StackHistory& history, const StackDeployment& deployment,
-                          const HomeResponse& response, WallTime now);
+HomeObservation observe_home(const StackHistory& history, const StackDeployment& deployment,
+                             const HomeResponse& response, WallTime now);
 // As in the swarm, a job counts as running until its node is down, so that an undo does not interrupt it.
 enum class HomeSilence { kTransient, kLasting };
 // Returns the progress after a poll has failed.

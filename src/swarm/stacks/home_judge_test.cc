@@ -29,7 +29,7 @@ struct JudgedHome {
   HomeProgress observe() const {
     stacks::HomeResponse response{.containers = others};
     response.containers.push_back(container);
-    return stacks::observe_home(history, deployment, response, now);
+    return stacks::observe_home(history, deployment, response, now).progress;
   }
   HomeState state() const { return observe().verdicts.at("web").state; }
 
@@ -140,6 +140,45 @@ TEST_CASE("home judge: the worst container decides, and only after the run") {
   SUBCASE("the service was stopped on purpose") {
     home.service().replicas = 0;
     CHECK(home.state() == HomeState::kServing);
+  }
+}
+
+TEST_CASE("home judge: an undo may leave down what did not run before") {
+  JudgedHome home;
+  home.run().action = HomeAction::kRestore;
+  home.set(ContainerStatus::kStopped);
+  CHECK(home.state() == HomeState::kFailed);  // A rollback starts everything.
+  home.deployment.undo.emplace();
+  CHECK(home.state() == HomeState::kServing);
+
+  SUBCASE("it has no container") {
+    home.container.facts.service = "other";
+    CHECK(home.state() == HomeState::kServing);
+  }
+  SUBCASE("it ran, or had crashed") {
+    for (const auto condition : {PriorService::Condition::kRunning, PriorService::Condition::kDown}) {
+      (*home.deployment.home.prior)["web"].condition = condition;
+      CHECK(home.state() == HomeState::kFailed);
+    }
+  }
+  SUBCASE("the failed deployment has started its container, which has exited") {
+    home.set(ContainerStatus::kExited);
+    home.container.facts.exit_code = 1;
+    CHECK(home.state() == HomeState::kServing);
+  }
+  SUBCASE("an earlier release starts the restored container") {
+    home.history.revisions = {{.number = 1}, {.number = 2, .cause = RevisionCause::kRollback}};
+    home.history.home_releases = {{.release = {.services = {{.name = "web", .fingerprint = "new"}}},
+                                   .first_revision = 1,
+                                   .last_revision = 1},
+                                  {.release = {.services = {{.name = "web"}}}, .first_revision = 2}};
+    home.set(ContainerStatus::kRunning, 1s);
+    CHECK(home.state() == HomeState::kMonitor);
+    home.set(ContainerStatus::kRestarting);
+    CHECK(home.state() == HomeState::kWaiting);
+    home.set(ContainerStatus::kExited);
+    home.container.facts.exit_code = 1;
+    CHECK(home.state() == HomeState::kFailed);
   }
 }
 

@@ -32,17 +32,23 @@ std::optional<Command> HomeTurn::observe() {
   if (!*response) error_ = response->error();
 
   const bool is_lost = !node || !is_node_serving(*node) || (error_ && error_->code == Code::kForbidden);
-  HomeProgress progress =
-      *response ? observe_home(history, deployment_, **response, input_.context.now)
-                : observe_silent_home(history, deployment_,
-                                      is_lost ? HomeSilence::kLasting : HomeSilence::kTransient);
+  const HomeSilence silence = is_lost ? HomeSilence::kLasting : HomeSilence::kTransient;
+  auto [progress, left_down] = *response
+                                   ? observe_home(history, deployment_, **response, input_.context.now)
+                                   : HomeObservation{observe_silent_home(history, deployment_, silence)};
   if (progress == deployment_.home) return std::nullopt;
   const bool has_run_ended = deployment_.home.open_run() && !progress.open_run();
-  const bool is_restored = has_run_ended && progress.runs.back().action == HomeAction::kRestore;
+  const bool is_undone =
+      has_run_ended && deployment_.undo && progress.runs.back().action == HomeAction::kRestore;
   Command command = store_progress(std::move(progress));
   if (has_run_ended) command.transition->deadline = input_.context.now + kProgressTimeout;
-  if (is_restored && deployment_.undo && !(*response)->result->output.empty())
-    command.transition->failure.output = (*response)->result->output;
+  if (!is_undone) return command;
+
+  const HomeResult& result = *(*response)->result;
+  if (!result.output.empty()) command.transition->failure.output = result.output;
+  if (result.error.empty() && !left_down.empty())
+    command.transition->warnings = {"these services did not run before the deployment, and stay down: " +
+                                    join(left_down, ", ")};
   return command;
 }
 

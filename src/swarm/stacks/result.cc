@@ -206,12 +206,6 @@ static std::map<std::string, bool> find_content_users(const Store& store, const 
   return users;
 }
 
-static PriorService::Condition find_prior_condition(const StackDeployment& deployment,
-                                                    const std::string& service) {
-  const auto found = deployment.home.prior->find(service);
-  return found == deployment.home.prior->end() ? PriorService::Condition::kStopped : found->second.condition;
-}
-
 // A one-time command counts as changed, because it runs again.
 void DeploymentJudge::add_home_members(std::vector<Member>& members) {
   using enum Member::Role;
@@ -226,7 +220,7 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
     const HomeService* at_home = current->release.find(service);
     if (!at_home) continue;
     const std::string name = scope_home_service(history_, service);
-    const Condition prior = find_prior_condition(deployment_, service);
+    const Condition prior = find_prior_service(deployment_.home, service).condition;
     const Member::Role role = changed.contains(service) || prior == Condition::kFinished ? kChanged
                               : prior == Condition::kDown && !is_rollback                ? kAlreadyDown
                                                                                          : kUnchanged;
@@ -249,7 +243,7 @@ std::optional<Decision> DeploymentJudge::check_exits_at_home(std::vector<std::st
   const RecordedHome& current = *history_.current_home();
   const std::vector<std::string> obsolete = find_obsolete_at_home(history_, deployment_);
   const auto server = std::ranges::find_if(obsolete, [this](const std::string& name) {
-    return find_prior_condition(deployment_, name) == Condition::kRunning &&
+    return find_prior_service(deployment_.home, name).condition == Condition::kRunning &&
            !find_stack_service(store_, history_.meta.id, scope_home_service(history_, name));
   });
   for (const auto& [service, verdict] : deployment_.home.verdicts) {

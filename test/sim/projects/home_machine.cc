@@ -73,6 +73,13 @@ void HomeMachine::run_by_hand(const std::string& service, const std::string& ima
   launch(create(service, image));
 }
 
+void HomeMachine::stop(const std::string& service) {
+  ComposeContainer& container = containers_.at(service);
+  container.run_id = ++last_id_;
+  container.is_up = false;
+  container.status = ContainerStatus::kStopped;
+}
+
 void HomeMachine::lose_power() {
   for (auto& [service, container] : containers_) {
     container.run_id = ++last_id_;
@@ -112,16 +119,19 @@ class HomeMachine::Client {
 
   Task<Result<>> run() {
     CO_TRYV(co_await work(200ms));
+    if (order_.action == HomeAction::kDeploy && machine_.deployment_ != order_.deployment) begin_deployment();
     for (const std::string& service : order_.services)
       if (order_.release.find(service)->image.starts_with("missing"))
         co_return fail(Code::kNotFound, "the node no longer has the image of service " + service);
-    if (order_.action == HomeAction::kDeploy &&
-        std::exchange(machine_.deployment_, order_.deployment) != order_.deployment)
-      machine_.deployment_begun_ = loop_.now();
 
     for (const std::string& service : order_.obsolete)
       CO_TRYV(co_await (order_.action == HomeAction::kDeploy ? stop(service) : remove(service)));
     for (const std::string& service : order_.services) {
+      if (is_undo() && !machine_.found_.contains(service)) {
+        CO_TRYV(co_await remove(service));
+        continue;
+      }
+      if (stays_stopped(service)) CO_TRYV(co_await stop(service));
       const std::string& image = order_.release.find(service)->image;
       if (const ComposeContainer* current = machine_.find(service); current && current->image == image)
         continue;
@@ -133,6 +143,21 @@ class HomeMachine::Client {
   }
 
  private:
+  void begin_deployment() {
+    machine_.deployment_ = order_.deployment;
+    machine_.deployment_begun_ = loop_.now();
+    machine_.found_.clear();
+    for (const auto& [service, container] : machine_.containers_) machine_.found_[service] = container.status;
+  }
+
+  bool is_undo() const {
+    return order_.action == HomeAction::kRestore && machine_.deployment_ == order_.deployment &&
+           !machine_.has_earlier_client_;
+  }
+  bool stays_stopped(const std::string& service) const {
+    return is_undo() && machine_.found_.at(service) == ContainerStatus::kStopped;
+  }
+
   Task<Result<>> pause(Duration duration) {
     if (co_await sleep_unless_cancelled(loop_, duration, cancel_) && !cancel_.is_cancelled())
       co_return Result<>{};
@@ -144,10 +169,7 @@ class HomeMachine::Client {
     const ComposeContainer* found = machine_.find(service);
     if (!found || (!found->is_up && found->status != ContainerStatus::kRestarting)) co_return Result<>{};
     CO_TRYV(co_await work(500ms));
-    ComposeContainer& container = machine_.containers_.at(service);
-    container.run_id = ++machine_.last_id_;
-    container.is_up = false;
-    container.status = ContainerStatus::kStopped;
+    machine_.stop(service);
     co_return Result<>{};
   }
 
@@ -172,7 +194,7 @@ class HomeMachine::Client {
   bool is_skipped(const std::string& service) const {
     const ComposeContainer* container = machine_.find(service);
     const HomeService* declared = order_.release.find(service);
-    if (!container || std::ranges::count(order_.withheld, service) > 0) return true;
+    if (!container || std::ranges::count(order_.withheld, service) > 0 || stays_stopped(service)) return true;
     return declared && order_.action == HomeAction::kDeploy && declared->must_complete &&
            container->has_finished() && container->started >= machine_.deployment_begun_;
   }

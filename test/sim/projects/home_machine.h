@@ -35,6 +35,11 @@ class HomeMachine {
 
   // Like `compose up -d SERVICE`.
   void run_by_hand(const std::string& service, const std::string& image);
+  // Like `compose stop SERVICE` and `compose down SERVICE`.
+  void stop(const std::string& service);
+  void remove_by_hand(const std::string& service) { containers_.erase(service); }
+  // The client of 0.22.1 starts every service in an undo.
+  void use_earlier_client() { has_earlier_client_ = true; }
   void lose_power();
   // Applies the restart policies after a power loss.
   void boot();
@@ -59,9 +64,11 @@ class HomeMachine {
   uint64_t last_id_ = 0;
   char data_format_ = '0';  // of the database
   int running_clients_ = 0;
+  bool has_earlier_client_ = false;
   // The client's ledger.
   std::string deployment_;
   MonoTime deployment_begun_;
+  std::map<std::string, ContainerStatus> found_;  // by service, at that deployment's first order
 };
 
 }  // namespace panal::project_sim

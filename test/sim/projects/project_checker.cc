@@ -143,7 +143,8 @@ void ProjectChecker::check_removal(const stacks::HomeOrder& order, const Compose
   if (!submission || submission->client->command.kind != CommandKind::kDeploy) return;
   submission->has_pruned |= order.action == HomeAction::kPrune;
   if (order.action == HomeAction::kRestore && working && submission->result == DeploymentResult::kOpen)
-    expect(!working->is_at_home(container.service), "an undo removes the earlier " + container.service);
+    expect(!working->is_at_home(container.service) || removed.contains(container.service),
+           "an undo removes the earlier " + container.service);
 }
 
 void ProjectChecker::check_task(const sim::Container& container, sim::ContainerEvent event) {
@@ -205,6 +206,10 @@ void ProjectChecker::judge(ProjectSubmission& submission) {
       previous.reset();
   } else if (submission.result == kRestored) {
     if (working) check_release("false restoration", *working);
+    const std::string warnings = join(deployment.warnings, "\n");
+    for (const auto* services : {&stopped, &removed})
+      for (const std::string& service : *services)
+        expect(warnings.contains(service), "no warning says that " + service + " is down");
   } else {
     working = previous = std::nullopt;
   }
@@ -213,7 +218,7 @@ void ProjectChecker::judge(ProjectSubmission& submission) {
 void ProjectChecker::check_release(const std::string& rule, const ProjectFile& file) const {
   for (const auto& [service, entry] : file.services) {
     const ComposeContainer* container = home_.machine.find(service);
-    if (!entry.is_in_swarm)
+    if (!entry.is_in_swarm && !removed.contains(service))
       expect(container && container->image == entry.image, rule + ": the home lacks " + entry.image);
     if (!has_lost_containers_) expect_none(rule, find_idle_service(file, service));
   }
@@ -257,6 +262,8 @@ std::vector<const sim::Container*> ProjectChecker::list_running_tasks() const {
 std::string ProjectChecker::find_idle_service(const ProjectFile& file, const std::string& service) const {
   const ProjectFile::Entry& entry = file.services.at(service);
   const ComposeContainer* at_home = home_.machine.find(service);
+  if (removed.contains(service)) return at_home ? service + " has a container again" : "";
+  if (stopped.contains(service)) return !at_home || at_home->is_up ? service + " is not stopped" : "";
   const auto is_serving_task = [&entry](const sim::Container* task) {
     return task->image == entry.image && task->healthy && !task->is_stopping;
   };

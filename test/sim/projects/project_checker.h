@@ -4,6 +4,7 @@
 //   or a fault lasts 20 seconds or more.
 // - After a success or a verified undo, the containers and tasks of that release serve, no others remain, and
 //   the history names the same images.
+// - An undo starts no service that a person has stopped or removed, and its warning names those.
 // - The home never carries out an order after a later one, and no service starts before its dependencies.
 // - No rollback or undo runs a finished command, and a deployment removes an obsolete service only if it
 //   succeeds.
@@ -29,6 +30,8 @@ class ProjectChecker {
 
   // What should run, and the default target of a rollback. Each is unset while the checker cannot know it.
   std::optional<ProjectFile> working = ProjectFile(), previous;
+  // The services of `working` that a person has stopped or removed. An undo must leave them so.
+  std::set<std::string> stopped, removed;
 
   ProjectSubmission& submit(ProjectCommand command, std::set<DeploymentResult> expected);
   void run_by_hand(const std::string& service, const std::string& image);

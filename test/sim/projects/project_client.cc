@@ -85,6 +85,10 @@ Task<Result<std::string>> ProjectClient::wait_for_turn() {
 std::optional<HomeRelease> ProjectClient::capture_present(const StackHistory& history) const {
   const RecordedHome* current = history.has_services() ? history.current_home() : nullptr;
   ProjectFile running;
+  // A service that has no container keeps its definition.
+  if (current)
+    for (const HomeService& service : current->release.services)
+      running.services[service.name] = {service.image};
   for (const auto& [service, container] : home_.machine.containers())
     if (command.file.services.contains(service) || (current && current->release.find(service)))
       running.services[service] = {container.image};

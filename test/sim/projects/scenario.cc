@@ -63,6 +63,7 @@ class ProjectTrial {
     if (roll < 163) return refuse_newer_data();
     if (roll < 171 && home_.node.role() == NodeRole::kWorker) return remove_home_node();
     if (roll == 171) return lose_home();
+    if (roll < 186) return undo_while_down();
     deploy(next_release(), {kSucceeded});
   }
 
@@ -137,6 +138,24 @@ class ProjectTrial {
     ProjectFile file = next_release();
     note("broken: " + releases_.break_service(file));
     deploy(std::move(file), {kRestored});
+  }
+
+  void undo_while_down() {
+    const bool is_removed = random_.chance(0.5), is_started_again = random_.chance(0.25);
+    note(is_removed ? "services are removed by hand" : "services are stopped by hand");
+    if (is_started_again) home_.machine.use_earlier_client();
+    for (const auto& [service, entry] : checker_.working->services) {
+      if (entry.is_in_swarm || is_command(service) || random_.chance(0.3)) continue;
+      is_removed ? home_.machine.remove_by_hand(service) : home_.machine.stop(service);
+      if (!is_started_again) (is_removed ? checker_.removed : checker_.stopped).insert(service);
+    }
+    ProjectFile file = next_release();
+    note("broken: " + releases_.break_service(file));
+    submit(std::move(file), {kRestored});
+    end_round();
+    checker_.stopped = checker_.removed = {};
+    if (can_continue()) repair();
+    has_ended_ = is_started_again;
   }
 
   void queue_releases() {
