@@ -238,10 +238,9 @@ Result<> request_redeployment(ObjectEdit& objects, const GitTargetRequest& reque
     return fail(Code::kConflict, "the repository no longer has " + request.target);
 
   ++project.request_count;
-  project.answers.accepts_all |= request.answers.accepts_all;
-  for (const std::string& question : request.answers.accepted)
+  for (const std::string& question : request.accepted)
     if (project.last && std::ranges::count(project.last->questions, question) > 0)
-      project.answers.accepted.push_back(question);
+      project.accepted.push_back(question);
   write_project(objects, project);
   ++settings.sync_count;
   objects.put(settings);

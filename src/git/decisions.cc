@@ -55,7 +55,7 @@ static Result<> scan_commit(ObjectEdit& objects, const std::string& source_id, c
     if (std::ranges::binary_search(directories, project.directory)) {
       project.gone_commit.clear();
       project.may_differ = has_changed_inputs(project, checkout.tree);
-      if (project.may_differ) project.answers = {};
+      if (project.may_differ) project.accepted.clear();
     } else if (project.gone_commit.empty()) {
       project.gone_commit = checkout.commit;
     }
@@ -130,7 +130,7 @@ static void end_attempt(Project& project, GitOutcome outcome, const std::string&
   attempt.message = to_utf8(message.substr(0, kMaxMessageBytes));
   attempt.ended = now;
   if (outcome == GitOutcome::kSucceeded) project.deployed = attempt.versions;
-  if (outcome != GitOutcome::kWaiting && outcome != GitOutcome::kQuestion) project.answers = {};
+  if (outcome != GitOutcome::kWaiting && outcome != GitOutcome::kQuestion) project.accepted.clear();
 }
 
 static WallTime find_revision_time(const StackHistory& history, const StackDeployment& deployment) {
@@ -331,6 +331,7 @@ Result<> record_response(ObjectEdit& objects, const Stacks& stacks, const Run& r
   end_attempt(project, response.outcome, response.error, now);
   Attempt& attempt = *project.last;
   attempt.questions = response.questions;
+  attempt.data_questions = response.data_questions;
   attempt.output = response.output;
   const bool is_same_end = before && before->outcome == attempt.outcome &&
                            (before->message == attempt.message || before->versions == attempt.versions);

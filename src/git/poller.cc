@@ -171,7 +171,7 @@ Task<Result<>> Poller::deploy(TermPtr term, Job& job) {
                              .gone_names = list_gone_names(ObjectEdit(host_.objects()), run),
                              .unchanged_files = list_unchanged_files(run),
                              .removed_files = list_removed_files(run),
-                             .answers = run.project.answers},
+                             .accepted = run.project.accepted},
                             announce, job.cancel);
   term->cancel.remove_callback(&job);
   if (job.cancel.is_cancelled()) co_return Result<>{};

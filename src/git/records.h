@@ -28,6 +28,7 @@ struct Attempt {
   GitOutcome outcome = GitOutcome::kOpen;
   std::string message = {};
   std::vector<std::string> questions = {}, output = {};
+  std::vector<std::string> data_questions = {};  // those of `questions` that abandon data
   std::string deployment = {};
   bool is_repetition = false;     // A change of the leader has interrupted the one before it.
   std::string first_commit = {};  // Since this one, all attempts have ended with the same message.
@@ -47,7 +48,7 @@ struct Project {
   uint64_t request_count = 0;    // of the requests to deploy it even without a change
   bool is_retry_due = false;     // The cause for which its last attempt has changed nothing may be gone.
   bool was_interrupted = false;
-  GitAnswers answers = {};
+  std::vector<std::string> accepted = {};  // questions, until the inputs change or an attempt has a result
   std::optional<Attempt> last = {};
   GitTree deployed = {};  // the inputs of the last success
   std::vector<GitDeployment> deployments = {};
@@ -86,6 +87,7 @@ void fields(A& a, Attempt& attempt) {
   a("Outcome", attempt.outcome);
   a.opt("Message", attempt.message);
   a.opt("Questions", attempt.questions);
+  a.opt("DataQuestions", attempt.data_questions);
   a.opt("Output", attempt.output);
   a.opt("Deployment", attempt.deployment);
   a.opt("Repetition", attempt.is_repetition);
@@ -106,7 +108,7 @@ void fields(A& a, Project& project) {
   a.opt("RequestCount", project.request_count);
   a.opt("RetryDue", project.is_retry_due);
   a.opt("Interrupted", project.was_interrupted);
-  fields(a, project.answers);
+  a.opt("Accepted", project.accepted);
   a.opt("Last", project.last);
   a.opt("Deployed", project.deployed);
   a.opt("Deployments", project.deployments);

@@ -47,6 +47,7 @@ static GitProjectStatus describe_project(const Project& project, const GitSource
     status.message = "commit " + short_commit(project.gone_commit) + " has removed its files";
   } else if (status.state == GitProjectState::kQuestion) {
     status.questions = project.last->questions;
+    status.data_questions = project.last->data_questions;
     status.message = join(status.questions, " ");
   } else if (status.needs_attention()) {
     status.message = project.last->message;

@@ -32,8 +32,8 @@ struct GitDeployRequest {
   // The inputs of its last success that are the same in this commit. One may stand for a directory.
   std::vector<std::string> unchanged_files = {};
   std::vector<std::string> removed_files = {};  // the inputs of its last success or attempt that are gone
-  GitAnswers answers = {};
-  std::string private_dir = {};  // It has the socket.
+  std::vector<std::string> accepted = {};       // questions
+  std::string private_dir = {};                 // It has the socket.
 };
 
 // The client sends one with the name before it prepares the project, and a complete one before it sends the
@@ -67,6 +67,7 @@ struct GitDeployResponse {
   std::vector<std::string> questions = {}, inputs = {};
   std::vector<std::string> output = {};  // the last lines of a failed build or pull, which the daemon adds
   std::vector<std::string> warnings = {};
+  std::vector<std::string> data_questions = {};  // those of `questions` that abandon data
 };
 
 template <class A>
@@ -97,7 +98,7 @@ void fields(A& a, GitDeployRequest& request) {
   a("UnchangedFiles", request.unchanged_files);
   a("GoneNames", request.gone_names);
   a("RemovedFiles", request.removed_files);
-  a("Answers", request.answers);
+  a("Accepted", request.accepted);
   a("PrivateDir", request.private_dir);
 }
 template <class A>
@@ -111,6 +112,7 @@ void fields(A& a, GitDeployResponse& response) {
   a("Outcome", response.outcome);
   a("Error", response.error);
   a("Questions", response.questions);
+  a("DataQuestions", response.data_questions);
   a("Inputs", response.inputs);
   a("Warnings", response.warnings);
 }

@@ -81,16 +81,10 @@ struct GitFollowResponse {
   std::string pinned_host_key = {};  // set by the request that has pinned it
 };
 
-// What a person has agreed to.
-struct GitAnswers {
-  bool accepts_all = false;
-  std::vector<std::string> accepted = {};
-};
-
 // Selects a source by its ID or address, or a project by its name or directory.
 struct GitTargetRequest {
   std::string target = {};
-  GitAnswers answers = {};
+  std::vector<std::string> accepted = {};  // the questions that a person has seen and agreed to
 };
 
 template <class A>
@@ -154,14 +148,9 @@ void fields(A& a, GitFollowResponse& response) {
   a.opt("PinnedHostKey", response.pinned_host_key);
 }
 template <class A>
-void fields(A& a, GitAnswers& answers) {
-  a.opt("AcceptAll", answers.accepts_all);
-  a.opt("Accepted", answers.accepted);
-}
-template <class A>
 void fields(A& a, GitTargetRequest& request) {
   a("Target", request.target);
-  fields(a, request.answers);
+  a.opt("Accepted", request.accepted);
 }
 
 }  // namespace panal

@@ -46,9 +46,11 @@ struct GitProjectStatus {
   GitProjectState state = GitProjectState::kUnknown;
   std::string message = {};
   std::vector<std::string> questions = {};
-  std::vector<std::string> output = {};  // of a failed build; only for those who may read its logs
+  std::vector<std::string> data_questions = {};  // those of `questions` that abandon data
+  std::vector<std::string> output = {};          // of a failed build; only for those who may read its logs
   std::vector<GitDeployment> deployments = {};
 
+  std::string target() const { return source + ":" + directory; }
   bool is_busy() const { return state == GitProjectState::kPending || state == GitProjectState::kDeploying; }
   bool needs_attention() const {
     using enum GitProjectState;
@@ -86,6 +88,7 @@ void fields(A& a, GitProjectStatus& project) {
   a("State", project.state);
   a("Message", project.message);
   a.opt("Questions", project.questions);
+  a.opt("DataQuestions", project.data_questions);
   a.opt("Output", project.output);
   a.opt("Deployments", project.deployments);
 }

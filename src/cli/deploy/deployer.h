@@ -36,6 +36,7 @@ struct ProjectOptions {
   std::optional<FollowOptions> followed = {};
   std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
   ProjectReport* report = nullptr;
+  bool abandons_data = false;  // --abandon-data
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

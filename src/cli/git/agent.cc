@@ -50,9 +50,16 @@ class UnattendedDeployer {
     return inputs;
   }
 
+  enum class Data { kKept, kAbandoned };
+  void add_question(const std::string& statement, Data data = Data::kKept) {
+    const std::string question = to_utf8(statement);  // Its answer comes back through JSON.
+    if (std::ranges::count(request_.accepted, question) > 0) return;
+    out_.questions.push_back(question);
+    if (data == Data::kAbandoned) out_.data_questions.push_back(question);
+  }
+
   Result<> ask(const std::vector<std::string>& questions) {
-    for (const std::string& question : questions)
-      if (std::ranges::count(request_.answers.accepted, question) == 0) out_.questions.push_back(question);
+    for (const std::string& question : questions) add_question(question);
     return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
   }
 
@@ -67,14 +74,16 @@ class UnattendedDeployer {
   }
 
   // The directory gives a project its name, so a new one may be an earlier one that was moved.
-  Result<> confirm_name(const std::string& name) {
+  void ask_about_name(const std::string& name) {
     const std::vector<std::string> earlier =
         request_.owned_name.empty() ? request_.gone_names : std::vector{request_.owned_name};
-    if (earlier.empty() || std::ranges::count(earlier, name) > 0 || request_.answers.accepts_all) return {};
-    return ask({fmt::format(
-        "{} is a new project with empty volumes, and {} keeps running beside it. If it is the same "
-        "project, keep its name with \"name:\" in the Compose file instead.",
-        name, join(earlier, ", "))});
+    if (earlier.empty() || std::ranges::count(earlier, name) > 0) return;
+    add_question(
+        fmt::format(
+            "{} is a new project with empty volumes, and {} keeps running beside it. If it is the same "
+            "project, keep its name with \"name:\" in the Compose file instead.",
+            name, join(earlier, ", ")),
+        Data::kAbandoned);
   }
 
   Result<> deploy() {
@@ -92,14 +101,14 @@ class UnattendedDeployer {
     };
     TRYV(announce(""));
 
-    project_.accepts_all = request_.answers.accepts_all;
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
     project_.followed = {.default_node = request_.options.node_id,
                          .asks_before_takeover = location.name != request_.owned_name,
                          .is_changed_file = std::bind_front(&UnattendedDeployer::is_changed_file, this),
                          .removed_files = request_.removed_files,
                          .before_sending = announce};
-    TRYV(confirm_name(location.name));
+    ask_about_name(location.name);
+    TRYV(ask({}));
     const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
                                          .atomic = compose::Atomic::kUnattended,
                                          .shows_progress = false,

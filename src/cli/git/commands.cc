@@ -15,7 +15,9 @@ constexpr Flag kGitListFlags[] = {
     {"quiet", 'q', FlagType::kBool, "Show only names"}};
 constexpr Flag kGitWaitFlags[] = {
     {"detach", 'd', FlagType::kBool, "Exit without waiting for the deployments"}};
-constexpr Flag kGitAnswerFlags[] = {{"yes", 'y', FlagType::kBool, "Answer all questions with yes"}};
+constexpr Flag kGitAnswerFlags[] = {
+    {"abandon-data", 0, FlagType::kBool, "Agree that a service starts without the data that it had"},
+    {"yes", 'y', FlagType::kBool, "Print each question that abandons no data, and answer it with yes"}};
 
 Result<int> list_git_projects(Session& session) {
   TRY(const GitStatus status, client::GitApi(session.client).status());
@@ -63,16 +65,26 @@ Result<int> sync_git_sources(Session& session) {
 Result<int> redeploy_git_project(Session& session) {
   const client::GitApi api(session.client);
   const std::string& target = session.args.positional[0];
-  const bool accepts_all = session.args.get_bool("yes");
-  TRY(const GitStatus status, api.status());
-  const auto project = std::ranges::find_if(status.projects, [&target](const GitProjectStatus& other) {
-    return other.name == target || other.directory == target ||
-           other.source + ":" + other.directory == target;
+  const git::Consent consent{session.args.get_bool("yes"), session.args.get_bool("abandon-data")};
+  TRY(GitStatus status, api.status());
+  std::erase_if(status.projects, [&target](const GitProjectStatus& project) {
+    return project.state == GitProjectState::kGone ||
+           (project.name != target && project.directory != target && project.target() != target);
   });
-  TRYV(api.send("redeploy", {target, {accepts_all}}));
-  if (session.args.get_bool("detach") || project == status.projects.end()) return 0;
-  return git::await_projects(session.client,
-                             {project->source, project->directory, /*asks=*/true, accepts_all});
+  // The swarm says why a target is not exactly one project.
+  if (status.projects.size() != 1) {
+    TRYV(api.send("redeploy", {target}));
+    return 0;
+  }
+
+  const GitProjectStatus& project = status.projects[0];
+  const bool detaches = session.args.get_bool("detach");
+  if (detaches && (consent.is_yes || consent.abandons_data) && !project.questions.empty()) {
+    TRY(const bool has_answered, git::Questioner(session.client, consent).answer(status.projects));
+    return has_answered ? 0 : 1;
+  }
+  TRYV(api.send("redeploy", {project.target()}));
+  return detaches ? 0 : git::await_projects(session.client, {project.source, project.directory, consent});
 }
 
 Result<int> send_for_git_targets(const Session& session, const std::string& action) {

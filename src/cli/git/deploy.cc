@@ -77,6 +77,7 @@ Result<int> deploy_directory(const compose::Context& ctx, deploy::ProjectOptions
   project.pulls = flags.pulls;
   project.is_dry_run = flags.is_dry_run;
   project.accepts_all = flags.accepts_all;
+  project.abandons_data = flags.abandons_data;
   TRY(const compose::ProjectLocation location, locate_in_checkout(project));
   return compose::run_interruptibly(location.name, options, [&](const compose::DeployOptions& interruptible) {
     return deploy::deploy_project(ctx, location, project, interruptible);
@@ -183,7 +184,7 @@ Result<int> follow_source(cli::Session& session, GitFollowRequest request,
                                                 : "Anyone who can push to it has the rights of the user " +
                                                       response.user + ".");
   return await_projects(session.client,
-                        {.source = response.id, .asks = true, .accepts_all = flags.accepts_all});
+                        {.source = response.id, .consent = Consent{flags.accepts_all, flags.abandons_data}});
 }
 
 }  // namespace

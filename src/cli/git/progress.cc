@@ -1,13 +1,13 @@
 #include "cli/git/progress.h"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <thread>
 
+#include "base/shell_words.h"
 #include "cli/compose/swarm/polling.h"
-#include "cli/deploy/home_session.h"
-#include "client/git_sources.h"
 
 namespace panal::git {
 
@@ -17,18 +17,19 @@ constexpr Duration kProgressPollInterval = 50ms;
 
 class ProjectWait {
  public:
-  ProjectWait(const client::Client& client, const Awaited& awaited) : api_(client), awaited_(awaited) {}
+  ProjectWait(const client::Client& client, const Awaited& awaited)
+      : api_(client), awaited_(awaited), questioner_(client, awaited.consent.value_or(Consent{})) {}
 
   Result<int> run() {
     TRYV(wait());
-    while (awaited_.asks) {
-      TRY(const bool has_answered, answer_questions());
+    while (awaited_.consent) {
+      TRY(const bool has_answered, questioner_.answer(status_.projects));
       if (!has_answered) break;
       TRYV(wait());
     }
     TRYV(read_status(client::GitApi::Detail::kFull));
     for (const GitProjectStatus& project : status_.projects)
-      if (project.state != GitProjectState::kCurrent) report(project);
+      if (project.state != GitProjectState::kCurrent && !questioner_.has_declined(project)) report(project);
     for (const GitSourceStatus& source : status_.sources)
       if (!source.error.empty()) cli::print_error(source.address + ": " + source.error);
     if (std::ranges::any_of(status_.projects, &GitProjectStatus::needs_attention) ||
@@ -84,36 +85,60 @@ class ProjectWait {
     }
   }
 
-  Result<bool> answer_questions() const {
-    std::vector<std::string> statements;
-    for (const GitProjectStatus& project : status_.projects)
-      for (const std::string& question : project.questions)
-        statements.push_back(project.name + ": " + question);
-    if (statements.empty()) return false;
-    if (const Result<> agreed = awaited_.accepts_all ? Result<>{} : deploy::ask_to_continue(statements);
-        !agreed)
-      return fail(
-          agreed.error().code,
-          agreed.error().code == Code::kCancelled
-              ? "These projects stay as they are."
-              : join(statements, "\n") + "\nThese projects stay as they are. To deploy them, add --yes.");
-    if (awaited_.accepts_all)
-      for (const std::string& statement : statements) cli::print_escaped_line(statement);
-    for (const GitProjectStatus& project : status_.projects)
-      if (!project.questions.empty())
-        TRYV(api_.send("redeploy", {project.source + ":" + project.directory,
-                                    {awaited_.accepts_all, project.questions}}));
-    return true;
-  }
-
   const client::GitApi api_;
   const Awaited& awaited_;
+  Questioner questioner_;
   GitStatus status_;
   std::set<std::string> busy_;                   // the projects that were seen at work
   std::map<std::string, std::string> reported_;  // the last line of each
 };
 
+std::string identify_questions(const GitProjectStatus& project) {
+  return project.target() + "\n" + join(project.questions, "\n");
+}
+
+std::string describe_refusal(const GitProjectStatus& project) {
+  const bool has_data = !project.data_questions.empty();
+  return fmt::format("{} stays as it is{}. To deploy it, run: panal git redeploy --yes {}{}", project.name,
+                     has_data ? ", because --yes alone abandons no data" : "",
+                     has_data ? "--abandon-data " : "", shell_quote(project.target()));
+}
+
+void print_questions(const GitProjectStatus& project) {
+  for (const std::string& question : project.questions)
+    cli::print_escaped_line(project.name + ": " + question);
+}
+
 }  // namespace
+
+Result<bool> Questioner::answer(const std::vector<GitProjectStatus>& projects) {
+  std::vector<const GitProjectStatus*> accepted, undecided;
+  for (const GitProjectStatus& project : projects)
+    if (!project.questions.empty() && shown_.insert(identify_questions(project)).second)
+      (is_covered(project) ? accepted : undecided).push_back(&project);
+  for (const auto* group : {&accepted, &undecided})
+    for (const GitProjectStatus* project : *group) print_questions(*project);
+
+  const bool asks = !undecided.empty() && !consent_.is_yes && ::isatty(STDIN_FILENO);
+  if (asks && cli::confirm("Continue?")) {
+    accepted.insert(accepted.end(), undecided.begin(), undecided.end());
+    undecided.clear();
+  }
+  for (const GitProjectStatus* project : undecided) {
+    declined_.insert(project->target());
+    cli::print_error(describe_refusal(*project));
+  }
+  for (const GitProjectStatus* project : accepted)
+    TRYV(api_.send("redeploy", {project->target(), project->questions}));
+  return !accepted.empty();
+}
+
+bool Questioner::is_covered(const GitProjectStatus& project) const {
+  return std::ranges::all_of(project.questions, [&](const std::string& question) {
+    return std::ranges::count(project.data_questions, question) > 0 ? consent_.abandons_data
+                                                                    : consent_.is_yes;
+  });
+}
 
 Result<int> await_projects(const client::Client& client, const Awaited& awaited) {
   return ProjectWait(client, awaited).run();

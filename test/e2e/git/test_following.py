@@ -117,7 +117,7 @@ class CommitTest(GitCase):
         self.sync()
         self.assertEqual({row["Directory"]: row["State"] for row in self.projects().values() if row["State"] != "gone"}.get("apps/other"), "question")
         self.assertEqual((runs(self.manager, "site"), containers(self.manager, "renamed")), (before, {}))
-        self.assertFails(self.panal("git", "redeploy", "apps/moved"), "takes it over")
+        self.assertIn("takes it over", self.panal("git", "redeploy", "apps/moved").out)
         self.panal("git", "redeploy", "--yes", "apps/moved").check()
         self.manager.exec("site-web-1", "ls", "/data/orders").check()
 
@@ -222,14 +222,31 @@ class SharedStateTest(GitCase):
         clone.panal("compose", "--project-directory", "apps/profile", "--profile", "extra", "up", "-d").check()
         self.form_swarm()
         refused = self.follow()
-        self.assertFails(refused, 'add "name: mine"')
-        self.assertFails(refused, "extra runs, but no commit reaches it")
+        self.assertFails(refused, "named stays as it is")
+        self.assertIn('add "name: mine"', refused.out)
+        self.assertIn("extra runs, but no commit reaches it", refused.out)
         Copy(self.manager, "/home/user").panal("compose", "-p", "old", "down").check()
         self.wait(lambda: self.states()["old"] == "changed", "the removal of the containers shows")
 
         self.repository.push({"apps/old": None, "apps/new/compose.yaml": files["apps/old/compose.yaml"]})
         self.assertIn("old keeps running beside it", self.sync().out)
+        self.assertFails(self.panal("git", "redeploy", "--yes", "new"), "--abandon-data")
+        self.assertFails(self.panal("git", "redeploy", "--yes", "--detach", "new"), "--abandon-data")
         self.assertEqual((containers(self.manager, "named"), containers(self.manager, "new")), ({}, {}))
+        self.assertIn("old keeps running beside it", self.panal("git", "redeploy", "--abandon-data", "new").check().out)
+        self.assertEqual(list(runs(self.manager, "new")), ["new-web-1"])
+
+    def test_yes_prints_each_question_that_it_accepts(self) -> None:
+        self.repository.push({"apps/site/compose.yaml": compose_file(web=service(), extra=service(profiles=["extra"]))})
+        self.clone().panal("compose", "--project-directory", "apps/site", "--profile", "extra", "up", "-d").check()
+        self.form_swarm()
+        self.follow()
+        self.manager.api("POST", "/panal/git/redeploy", {"Target": "site", "AcceptAll": True, "Accepted": ["Another question."]}).expect()
+        self.sync()
+        self.assertEqual(self.states(), {"site": "question"})
+        accepted = self.follow("--yes").check().out
+        self.assertIn("extra runs, but no commit reaches it", accepted)
+        self.assertIn("takes it over", accepted)
 
     def test_a_service_moves_between_projects_in_one_commit(self) -> None:
         moved = service(container_name="player", ports=["8080:80"])
@@ -297,7 +314,7 @@ class ServerTest(GitCase):
         site.panal("compose", "up", "-d").check()
         before = runs(self.manager, "site")
         self.form_swarm()
-        self.assertFails(self.follow(), "will write files there")
+        self.assertIn("will write files there", self.follow().out)
         self.follow("--yes").check()
         self.assertEqual(runs(self.manager, "site"), before)
 
