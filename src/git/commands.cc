@@ -29,6 +29,7 @@ static void merge_options(GitDeployOptions& stored, const GitDeployOptions& give
   replace_if_given(stored.timeout_seconds, given.timeout_seconds);
   replace_if_given(stored.user, given.user);
   replace_if_given(stored.registry_auth, given.registry_auth);
+  if (stored.home.empty()) stored.home = given.home;  // Another one would move the mounts below `~`.
   for (const std::string& name : given.removed_variables) {
     stored.variables.erase(name);
     if (std::ranges::count(stored.removed_variables, name) == 0) stored.removed_variables.push_back(name);

@@ -45,6 +45,7 @@ struct GitDeployOptions {
   int64_t timeout_seconds = 0;
   std::string user = {};           // empty: full access
   std::string registry_auth = {};  // the member `auths` of config.json
+  std::string home = {};           // the HOME of the person who has set the source up
   bool operator==(const GitDeployOptions&) const = default;
 };
 
@@ -113,6 +114,7 @@ void fields(A& a, GitDeployOptions& options) {
   a.opt("Timeout", options.timeout_seconds);
   a.opt("User", options.user);
   a.opt("RegistryAuth", options.registry_auth);
+  a.opt("Home", options.home);
 }
 template <class A>
 void fields(A& a, GitSource& source) {

@@ -37,6 +37,7 @@ struct ProjectOptions {
   std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
   ProjectReport* report = nullptr;
   bool abandons_data = false;  // --abandon-data
+  std::string home = {};  // for `~` in a checkout: the HOME of the person who deploys it; empty if unknown
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

@@ -34,6 +34,11 @@ Result<std::string> read_git_token(const std::string& path) {
   return token;
 }
 
+std::string find_home(const compose::Variables& environment) {
+  const std::string home = environment.contains("HOME") ? environment.at("HOME") : "";
+  return home.starts_with('/') && home == to_utf8(home) ? home : "";
+}
+
 Result<GitFollowRequest> read_source_flags(const cli::Args& args, const deploy::ProjectOptions& flags,
                                            const compose::DeployOptions& options) {
   TRY(std::string token, read_git_token(args.get("token-file")));
@@ -48,7 +53,8 @@ Result<GitFollowRequest> read_source_flags(const cli::Args& args, const deploy::
                                       .removed_variables = flags.removed_variables,
                                       .has_no_home = flags.has_no_home,
                                       .timeout_seconds = options.timeout.count(),
-                                      .user = args.get("user")},
+                                      .user = args.get("user"),
+                                      .home = find_home(flags.load.environment)},
                           .removed_excludes = args.get_list("exclude-rm"),
                           .resets_host_key = args.get_bool("reset-host-key")};
 }

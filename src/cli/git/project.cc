@@ -15,7 +15,8 @@ deploy::ProjectOptions make_project_options(deploy::Checkout& checkout, const st
                                           .working_dir = clean_absolute_path(checkout.root + "/" + directory),
                                           .environment = options.variables},
                                  .has_no_home = options.has_no_home,
-                                 .checkout = &checkout};
+                                 .checkout = &checkout,
+                                 .home = options.home};
   project.load.environment.emplace("PWD", project.load.working_dir);
   if (options.has_no_home) return project;
   project.set_variables = options.variables;
