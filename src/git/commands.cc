@@ -40,18 +40,42 @@ static void merge_options(GitDeployOptions& stored, const GitDeployOptions& give
   }
 }
 
-static std::string find_source_id(const GitSettings& settings, const GitAddress& address) {
+static std::vector<std::string> find_source_ids(const GitSettings& settings, const GitAddress& address) {
+  std::vector<std::string> ids;
   for (const auto& [id, source] : settings.sources)
     if (source.address.repository.url == address.repository.url &&
         source.address.pattern == address.pattern && source.address.repository.ref == address.repository.ref)
-      return id;
-  return "";
+      ids.push_back(id);
+  return ids;
 }
 
-static std::string find_source_id(const GitSettings& settings, const GitAddress& address,
-                                  const GitFollowRequest& request) {
-  const std::string id = find_source_id(settings, address);
-  return id.empty() && settings.sources.contains(request.source) ? request.source : id;
+// Its refusal or its question may have advised another name.
+static bool awaits_name(const Project& project) {
+  return project.deployments.empty() && project.owned_name.empty() &&
+         (project.has_outcome(GitOutcome::kRefused) || project.has_outcome(GitOutcome::kQuestion));
+}
+
+// Returns the ID of the source that the request changes, or an empty string for a new one. An address has one
+// source for each name of its project.
+static Result<std::string> choose_source(const ObjectEdit& objects, const GitSettings& settings,
+                                         const GitAddress& address, const GitFollowRequest& request) {
+  if (settings.sources.contains(request.source)) return request.source;
+  const std::string& name = request.options.name;
+  const std::vector<std::string> ids = find_source_ids(settings, address);
+  for (const std::string& id : ids)
+    if (settings.sources.at(id).options.name == name) return id;
+  if (name.empty() && ids.size() > 1)
+    return fail(Code::kConflict,
+                "several sources follow this directory: name the project with --project-name");
+  if (name.empty()) return ids.empty() ? "" : ids[0];
+
+  std::string unnamed;
+  for (const Project& project : read_projects(objects)) {
+    if (std::ranges::count(ids, project.source) == 0) continue;
+    if (project.name == name) return project.source;
+    if (awaits_name(project)) unnamed = project.source;
+  }
+  return unnamed;
 }
 
 // The other options only affect later deployments.
@@ -60,10 +84,10 @@ static auto inputs_among(const GitDeployOptions& options) {
                     options.removed_variables, options.has_no_home, options.user);
 }
 
-static GitSource merge_source(const GitSettings& settings, const GitAddress& address,
+static GitSource merge_source(const GitSettings& settings, const std::string& id, const GitAddress& address,
                               const GitFollowRequest& request, const std::string& local_node_id) {
-  const std::string id = find_source_id(settings, address, request);
-  GitSource source = id.empty() ? GitSource{.options = {.node_id = local_node_id}} : settings.sources.at(id);
+  GitSource source = settings.sources.contains(id) ? settings.sources.at(id)
+                                                   : GitSource{.options = {.node_id = local_node_id}};
   const auto before = inputs_among(source.options);
   source.address = address;
   for (const auto* patterns : {&request.excludes, &request.removed_excludes})
@@ -136,7 +160,8 @@ Task<Result<GitFollowResponse>> follow(Host& host, std::string local_node_id, st
   CO_TRY(const GitAddress address, parse_git_address(request.address));
   CO_TRYV(co_await host.catch_up());
   CO_TRY(GitSettings known, read_stored<GitSettings>(host.objects()));
-  const GitSource source = merge_source(known, address, request, local_node_id);
+  CO_TRY(const std::string known_id, choose_source(ObjectEdit(host.objects()), known, address, request));
+  const GitSource source = merge_source(known, known_id, address, request, local_node_id);
   CO_TRYV(check_source(host.objects(), source, request.token));
 
   const std::string& url = address.repository.url;
@@ -168,10 +193,10 @@ Task<Result<GitFollowResponse>> follow(Host& host, std::string local_node_id, st
       objects.put(settings);
     }
     if (!response.error.empty()) return {};
-    response.id = find_source_id(settings, address, request);
+    TRY(response.id, choose_source(objects, settings, address, request));
     if (response.id.empty()) response.id = unique_id.substr(0, kSourceIdLength);
     return put_source(objects, host.stacks(), settings, response.id,
-                      merge_source(settings, address, request, local_node_id));
+                      merge_source(settings, response.id, address, request, local_node_id));
   }));
   if (!response.error.empty() && response.public_key.empty()) co_return fail(Code::kNotFound, response.error);
   co_return response;
@@ -200,8 +225,11 @@ struct Target {
 static Result<Target> find_target(const ObjectEdit& objects, const GitSettings& settings,
                                   const std::string& text) {
   if (settings.sources.contains(text)) return Target{text};
-  if (const auto address = parse_git_address(text); address && !find_source_id(settings, *address).empty())
-    return Target{find_source_id(settings, *address)};
+  const std::vector<std::string> ids =
+      find_source_ids(settings, parse_git_address(text).value_or(GitAddress{}));
+  if (ids.size() == 1) return Target{ids[0]};
+  if (!ids.empty())
+    return fail(Code::kConflict, "several sources have this address: name one of " + join(ids, ", "));
 
   std::vector<Project> found = read_projects(objects);
   const auto is_exact = [&text](const Project& project) {

@@ -130,38 +130,59 @@ Result<int> deploy_once(cli::Session& session, const GitSource& source, const st
 
 // ---- Following
 
-// Two refs of one directory have the same project, unless the user names another.
-Result<std::string> find_source_to_switch(const GitStatus& status, const GitFollowRequest& request,
-                                          const deploy::ProjectOptions& flags) {
-  TRY(const GitAddress wanted, parse_git_address(request.address));
+// Returns the source that follows the request's directories, or null. Two refs of one directory have the same
+// project, unless the user names another.
+Result<const GitSourceStatus*> find_changed_source(const GitStatus& status, const GitAddress& wanted,
+                                                   const std::string& name) {
   std::vector<const GitSourceStatus*> others;
   for (const GitSourceStatus& source : status.sources) {
     const GitAddress address = parse_git_address(source.address).value_or(GitAddress{});
-    if (address.repository.url != wanted.repository.url || address.pattern != wanted.pattern) continue;
-    if (address.repository.ref == wanted.repository.ref) return "";
     const auto has_name = [&](const GitProjectStatus& project) {
-      return project.source == source.id && project.name == request.options.name;
+      return project.source == source.id && project.name == name;
     };
-    if (request.options.name.empty() || std::ranges::any_of(status.projects, has_name))
-      others.push_back(&source);
+    if (address.repository.url != wanted.repository.url || address.pattern != wanted.pattern) continue;
+    if (!name.empty() && std::ranges::none_of(status.projects, has_name)) continue;
+    if (address.repository.ref == wanted.repository.ref) return &source;
+    others.push_back(&source);
   }
-  if (others.empty()) return "";
   if (others.size() > 1)
     return fail(Code::kConflict,
                 "several sources follow these directories: name the project with --project-name");
-  if (!flags.accepts_all)
-    TRYV(flags.ask(
-        {fmt::format("The projects of {} are deployed from {} instead. For a second copy of a project, "
-                     "give it another name with -p.",
-                     others[0]->address, request.address)}));
-  return others[0]->id;
+  return others.empty() ? nullptr : others[0];
+}
+
+// Asks before the request takes a project from what it follows now, and sets the source that gets another
+// ref.
+Result<> confirm_releases(const GitStatus& status, const deploy::ProjectOptions& flags,
+                          GitFollowRequest& request) {
+  TRY(const GitAddress wanted, parse_git_address(request.address));
+  TRY(const GitSourceStatus* source, find_changed_source(status, wanted, request.options.name));
+  if (!source) return {};
+
+  std::vector<std::string> statements, excludes;
+  if (parse_git_address(source->address).value_or(wanted).repository.ref != wanted.repository.ref) {
+    request.source = source->id;
+    statements.push_back(
+        fmt::format("The projects of {} are deployed from {} instead. For a second copy of a project, "
+                    "give it another name with -p.",
+                    source->address, request.address));
+  }
+  std::ranges::transform(request.excludes, std::back_inserter(excludes), clean_path);
+  for (const GitProjectStatus& project : status.projects)
+    if (project.source == source->id && !project.stack.empty() &&
+        is_excluded_directory(project.directory, excludes))
+      statements.push_back("The project " + project.stack +
+                           " keeps running, but no longer follows the repository.");
+  if (!statements.empty() && !flags.accepts_all) return flags.ask(statements);
+  for (const std::string& statement : statements) cli::print_escaped_line(statement);
+  return {};
 }
 
 Result<int> follow_source(cli::Session& session, GitFollowRequest request,
                           const deploy::ProjectOptions& flags) {
   const client::GitApi api(session.client);
   TRY(const GitStatus known, api.status());
-  TRY(request.source, find_source_to_switch(known, request, flags));
+  TRYV(confirm_releases(known, flags, request));
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
   if (local.state == "inactive" && flags.node.empty())
     TRYV(deploy::offer_private_swarm(session.client, flags));

@@ -285,6 +285,23 @@ class SharedStateTest(GitCase):
         self.assertEqual((self.states(), len(self.deployments("d"))), ({"b": "changed", "c": "current", "d": "current"}, 2))
         self.assertIn("KEY=stored", self.manager.inspect("c-web-1")["Config"]["Env"])
 
+    def test_no_setup_releases_a_project_without_a_question(self) -> None:
+        def push(hostname: str) -> None:
+            self.repository.push({f"{directory}/compose.yaml": compose_file(web=service(hostname=hostname)) for directory in ("agent", "apps/a", "apps/b")})
+
+        push("one")
+        self.follow("--yes", pattern="agent").check()
+        for flags in (("-p", "second"), ("-p", "agent"), ("-p", "second")):
+            self.follow("--yes", *flags, pattern="agent").check()
+        self.assertEqual(len(self.manager.api("GET", "/panal/git").expect().json["Sources"]), 2)
+        self.assertFails(self.panal("git", "rm", self.url + "#main:agent"), "several sources")
+        self.follow().check()
+        self.assertFails(self.follow("--exclude", "a"), "a keeps running, but no longer follows")
+        self.assertIn("b keeps running, but no longer follows", self.follow("--exclude", "b", "--yes").check().out)
+        push("two")
+        self.sync().check()
+        self.assertEqual([self.manager.exec(name + "-web-1", "hostname").line for name in ("agent", "second", "a", "b")], ["two", "two", "two", "one"])
+
     def test_a_commit_ends_the_build_that_it_fixes(self) -> None:
         Copy(self.manager, self.manager.data_root + "/projects/home/apps/site").write("prod.env", "KEY=home\n")
         self.repository.push({"apps/site/compose.yaml": compose_file(web={**service(hostname="${KEY}"), "image": "site", "build": "."}),
