@@ -120,11 +120,6 @@ static Result<> check_source(const ObjectTable& objects, const GitSource& source
   return {};
 }
 
-static bool is_followed(const GitSettings& settings, const std::string& url) {
-  return std::ranges::any_of(
-      settings.sources, [&url](const auto& entry) { return entry.second.address.repository.url == url; });
-}
-
 // A login without a source waits for its key to be added to the server.
 static void put_login(GitSettings& settings, const std::string& url, const GitLogin& login) {
   if (settings.logins.size() >= 2 * kMaxGitSources)
@@ -215,9 +210,6 @@ namespace {
 struct Target {
   std::string source;
   std::optional<Project> project = {};  // unset: all of the source
-  bool has(const Project& other) const {
-    return project ? other.id() == project->id() : other.source == source;
-  }
 };
 
 }  // namespace
@@ -239,6 +231,9 @@ static Result<Target> find_target(const ObjectEdit& objects, const GitSettings& 
     return text.empty() || project.is_void() ||
            (project.display_name() != text && project.directory != text && !is_exact(project));
   });
+  // After a move, the name means the new directory.
+  const auto is_gone = [](const Project& project) { return !project.gone_commit.empty(); };
+  if (!std::ranges::all_of(found, is_gone)) std::erase_if(found, is_gone);
   if (found.size() == 1) return Target{found[0].source, found[0]};
   if (found.empty())
     return fail(Code::kNotFound,
@@ -299,30 +294,14 @@ Result<> set_following(ObjectEdit& objects, const std::string& text, Following f
 }
 
 Result<> stop_following(ObjectEdit& objects, const std::string& text) {
-  TRY(GitSettings settings, read_followed(objects));
+  TRY(const GitSettings settings, read_followed(objects));
   TRY(const Target target, find_target(objects, settings, text));
   for (Project& project : read_projects(objects)) {
     // Its name may be free now.
     project.is_retry_due |= project.has_outcome(GitOutcome::kRefused) && project.name.empty();
     write_project(objects, project);
-    if (target.has(project)) objects.remove(project.id());
   }
-
-  GitSource& source = settings.sources[target.source];
-  SourceStates states = read_states(objects);
-  if (!target.project || target.project->directory == source.address.pattern) {
-    const std::string url = source.address.repository.url;
-    settings.sources.erase(target.source);
-    states.sources.erase(target.source);
-    if (!is_followed(settings, url)) settings.logins.erase(url);
-  } else if (target.project->gone_commit.empty()) {
-    source.excludes.push_back(target.project->directory);
-  }
-  objects.put(settings);
-  objects.put(states);
-  if (settings.sources.empty()) objects.remove(SourceStates::kObjectId);
-  if (settings.sources.empty() && settings.logins.empty()) objects.remove(GitSettings::kObjectId);
-  return {};
+  return target.project ? release_project(objects, *target.project) : remove_source(objects, target.source);
 }
 
 }  // namespace panal::git

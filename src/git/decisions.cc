@@ -219,22 +219,14 @@ static bool is_overtaken(const ObjectEdit& objects, const Run& run) {
   return read_states(objects).sources[run.project.source].commit != run.checkout->commit;
 }
 
-std::vector<std::string> list_gone_names(const ObjectEdit& objects, const Run& run) {
-  std::vector<std::string> names;
-  for (const Project& project : read_projects(objects))
-    if (project.source == run.project.source && !project.gone_commit.empty() && !project.owned_name.empty())
-      names.push_back(project.owned_name);
-  return names;
-}
-
-std::vector<std::string> list_removed_files(const Run& run) {
+static std::vector<std::string> list_removed_files(const Run& run) {
   GitTree earlier = run.project.deployed;
   if (run.project.last) earlier.merge(GitTree(run.project.last->versions));
   std::erase_if(earlier, [&run](const auto& file) { return run.checkout->tree.contains(file.first); });
   return list_changed_files(earlier, {});
 }
 
-std::vector<std::string> list_unchanged_files(const Run& run) {
+static std::vector<std::string> list_unchanged_files(const Run& run) {
   std::vector<std::string> paths;
   if (!run.project.last) return paths;
   GitTree versions = select_inputs(run.checkout->tree, run.project.last->inputs);
@@ -243,6 +235,65 @@ std::vector<std::string> list_unchanged_files(const Run& run) {
         version == (file == run.checkout->tree.end() ? versions[path] : file->second))
       paths.push_back(path);
   return paths;
+}
+
+static bool has_claim(const Project& project, const std::string& name) {
+  return project.owned_name == name || (project.name == name && !project.has_outcome(GitOutcome::kRefused));
+}
+
+static std::optional<GitHandover> find_handover(const Run& run, const Project& other,
+                                                const GitSource& source) {
+  const std::string& name = other.owned_name.empty() ? other.name : other.owned_name;
+  if (other.source == run.project.source || other.directory != run.project.directory) return std::nullopt;
+  if (name.empty() || !has_claim(other, name) || !other.gone_commit.empty()) return std::nullopt;
+  const bool is_other_url = source.address.repository.url != run.source.address.repository.url;
+  return GitHandover{
+      name,
+      fmt::format(
+          "The project {} is deployed from {} instead of {}{}. If it is another project, give it another "
+          "name with -p, or with \"name:\" in its Compose file.",
+          name, run.source.address.to_string(), source.address.to_string(),
+          is_other_url ? ", whose source is removed with its last project" : ""),
+      !other.owned_name.empty()};
+}
+
+// A root has the name of its repository, so the same files under another URL would become a new project.
+static bool may_replace(const Run& run, const Project& other) {
+  if (other.source == run.project.source) return !other.gone_commit.empty();
+  const bool are_roots = run.project.directory.empty() && other.directory.empty();
+  return are_roots && run.source.options.name.empty() && !has_changed_inputs(other, run.checkout->tree);
+}
+
+// Of the directories that have not been read yet, the first keeps its name.
+static bool takes_name_from(const Run& run, const Project& other, const GitSource& source) {
+  const bool is_same_commit = !source.is_paused && source.address.repository == run.source.address.repository;
+  if (!is_same_commit || !other.gone_commit.empty() || other.directory == run.project.directory) return false;
+  return !other.name.empty() || other.directory < run.project.directory;
+}
+
+GitDeployRequest make_deploy_request(const ObjectEdit& objects, const Run& run) {
+  GitDeployRequest request{.repository = run.source.address.repository,
+                           .root = run.checkout->root,
+                           .commit = run.checkout->commit,
+                           .time = run.checkout->time,
+                           .directory = run.project.directory,
+                           .options = run.source.options,
+                           .owned_name = run.project.owned_name,
+                           .claimed_name = run.project.name,
+                           .unchanged_files = list_unchanged_files(run),
+                           .removed_files = list_removed_files(run),
+                           .accepted = run.project.accepted};
+  for (const auto& [path, version] : run.project.deployed)
+    if (std::ranges::count(request.unchanged_files, path) == 0) request.changed_files.push_back(path);
+
+  GitSettings settings = objects.get<GitSettings>().value_or(GitSettings{});
+  for (const Project& other : read_projects(objects)) {
+    const GitSource& source = settings.sources[other.source];
+    if (!other.owned_name.empty() && may_replace(run, other)) request.gone_names.push_back(other.owned_name);
+    if (takes_name_from(run, other, source)) request.taken_names.push_back(other.display_name());
+    if (const auto handover = find_handover(run, other, source)) request.handovers.push_back(*handover);
+  }
+  return request;
 }
 
 bool is_obsolete(const ObjectEdit& objects, const Run& run, const std::vector<std::string>& inputs,
@@ -273,34 +324,62 @@ static void begin_attempt(const ObjectEdit& objects, const Run& run, std::vector
   project.is_retry_due = false;
 }
 
-// A directory that is gone passes its name on, because it has probably moved.
-static Result<> claim_name(ObjectEdit& objects, Project& project, const GitAnnouncement& announcement) {
+// A source ends with its last project if that goes to another repository, because its own has probably moved.
+static Result<> hand_over(ObjectEdit& objects, const Run& run, const Project& other,
+                          const GitSource& source) {
+  const auto remains = [&other](const Project& project) {
+    return project.source == other.source && project.id() != other.id() && !project.is_void();
+  };
+  const bool ends_source = source.address.repository.url != run.source.address.repository.url &&
+                           std::ranges::none_of(read_projects(objects), remains);
+  return ends_source ? remove_source(objects, other.source) : release_project(objects, other);
+}
+
+// A project passes from another directory to this one if that is gone from the same source, or if a person
+// has accepted the handover. One that is gone from another source does not block the name.
+static Result<> claim_name(ObjectEdit& objects, const Run& run, const std::string& name, Project& project) {
+  TRY(GitSettings settings, objects.get<GitSettings>());
   for (const Project& other : read_projects(objects)) {
-    const bool has_claim = other.owned_name == announcement.name ||
-                           (other.name == announcement.name && !other.has_outcome(GitOutcome::kRefused));
-    if (other.id() == project.id() || !has_claim) continue;
-    if (other.gone_commit.empty())
+    if (other.id() == project.id() || !has_claim(other, name)) continue;
+    const GitSource& source = settings.sources[other.source];
+    const std::optional<GitHandover> handover = find_handover(run, other, source);
+    if (handover && handover->name == name && std::ranges::count(project.accepted, handover->question) > 0) {
+      TRYV(hand_over(objects, run, other, source));
+    } else if (other.gone_commit.empty()) {
       return fail(
           Code::kConflict,
           fmt::format(
               "the project {0} comes from the directory \"{1}\" of the source {2}. If it has moved, run "
               "\"panal git rm {2}:{3}\". Otherwise, give this one another name, with \"name:\" in its "
               "Compose file",
-              announcement.name, other.directory.empty() ? "." : other.directory, other.source,
-              other.directory));
-    if (!announcement.deployment.empty()) objects.remove(other.id());
+              name, other.directory.empty() ? "." : other.directory, other.source, other.directory));
+    } else if (other.source == project.source) {
+      objects.remove(other.id());
+    } else {
+      continue;
+    }
+    if (other.owned_name == name) project.owned_name = name;
+    project.is_paused |= other.is_paused;
   }
-  project.name = announcement.name;
+  project.name = name;
   return {};
+}
+
+// Only directories that are gone can still have a claim to the name.
+static void take_ownership(ObjectEdit& objects, Project& project) {
+  project.owned_name = project.name;
+  for (const Project& other : read_projects(objects))
+    if (other.id() != project.id() && !other.gone_commit.empty() && has_claim(other, project.name))
+      objects.remove(other.id());
 }
 
 Result<> record_announcement(ObjectEdit& objects, const Run& run, const GitAnnouncement& announcement) {
   TRY(Project project, find_project_of(objects, run));
-  TRYV(claim_name(objects, project, announcement));
+  TRYV(claim_name(objects, run, announcement.name, project));
   if (!announcement.deployment.empty()) {
     begin_attempt(objects, run, announcement.inputs, project);
     project.last->deployment = announcement.deployment;
-    project.owned_name = project.name;
+    take_ownership(objects, project);
     std::vector<std::string> files = list_changed_files(project.deployed, project.last->versions);
     files.resize(std::min(files.size(), kMaxLoggedFiles));
     if (project.deployments.size() == kMaxLoggedDeployments)
@@ -339,7 +418,7 @@ Result<> record_response(ObjectEdit& objects, const Stacks& stacks, const Run& r
   if (const StackHistory* history = find_history(stacks, project.name);
       response.outcome == GitOutcome::kSucceeded && history && !history->revisions.empty()) {
     attempt.revision_time = history->revisions.back().time;
-    project.owned_name = project.name;
+    take_ownership(objects, project);
   }
   write_project(objects, project);
   return {};

@@ -39,9 +39,7 @@ struct Run {
   GitSource source;
   CheckoutPtr checkout;
 };
-std::vector<std::string> list_gone_names(const ObjectEdit& objects, const Run& run);
-std::vector<std::string> list_removed_files(const Run& run);
-std::vector<std::string> list_unchanged_files(const Run& run);
+GitDeployRequest make_deploy_request(const ObjectEdit& objects, const Run& run);
 // Whether a run that has announced no deployment has become pointless. `inputs` are those that it has named,
 // and `checkout` is the source's newest one, or null.
 bool is_obsolete(const ObjectEdit& objects, const Run& run, const std::vector<std::string>& inputs,

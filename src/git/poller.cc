@@ -161,18 +161,7 @@ Task<Result<>> Poller::deploy(TermPtr term, Job& job) {
   };
   term->cancel.on_cancel(&job, [&job] { job.cancel.cancel(); });
   const GitDeployResponse response =
-      co_await host_.deploy({.repository = run.source.address.repository,
-                             .root = run.checkout->root,
-                             .commit = run.checkout->commit,
-                             .time = run.checkout->time,
-                             .directory = run.project.directory,
-                             .options = run.source.options,
-                             .owned_name = run.project.owned_name,
-                             .gone_names = list_gone_names(ObjectEdit(host_.objects()), run),
-                             .unchanged_files = list_unchanged_files(run),
-                             .removed_files = list_removed_files(run),
-                             .accepted = run.project.accepted},
-                            announce, job.cancel);
+      co_await host_.deploy(make_deploy_request(ObjectEdit(host_.objects()), run), announce, job.cancel);
   term->cancel.remove_callback(&job);
   if (job.cancel.is_cancelled()) co_return Result<>{};
   if (response.outcome == GitOutcome::kOpen)

@@ -66,6 +66,11 @@ std::optional<Project> read_project(const ObjectEdit& objects, const std::string
 void write_project(ObjectEdit& objects, const Project& project);
 SourceStates read_states(const ObjectEdit& objects);
 
+bool is_followed(const GitSettings& settings, const std::string& url);
+// These two leave the stacks as they are. A source that names only this project goes with it.
+Result<> remove_source(ObjectEdit& objects, const std::string& id);
+Result<> release_project(ObjectEdit& objects, const Project& project);
+
 template <class A>
 void fields(A& a, SourceState& state) {
   a("Commit", state.commit);

@@ -117,15 +117,14 @@ static std::string commit_object(const std::string& commit, const Project& proje
   return "commit/" + short_commit(commit) + "/" + project.source + ":" + project.directory;
 }
 
-static Problem gone_problem(const Project& project) {
-  const std::string name = shell_quote(project.owned_name);
+static Problem gone_problem(const Project& project, const std::string& target) {
   return {
       .kind = ProblemKind::kGitCommit,
       .message = fmt::format("Commit {} has removed the files of the project {}, which keeps running.",
                              short_commit(project.gone_commit), project.owned_name),
-      .fix = fmt::format("Bring the files back, or remove the project with `panal stack rm {0}`. To keep it "
-                         "without Git, run `panal git rm {0}`.",
-                         name),
+      .fix = fmt::format("Bring the files back, or remove the project with `panal stack rm {}`. To keep it "
+                         "without Git, run `panal git rm {}`.",
+                         shell_quote(project.owned_name), shell_quote(target)),
       .commands = {"panal git ls"},
       .object = commit_object(project.gone_commit, project)};
 }
@@ -205,7 +204,8 @@ static Problem* check_project(const Project& project, const GitSource& source, c
   if (failure) report.problems.erase(report.problems.begin() + (failure - report.problems.data()));
   if (project.is_paused || source.is_paused) return nullptr;
   if (!project.gone_commit.empty())
-    return project.owned_name.empty() ? nullptr : &report.problems.emplace_back(gone_problem(project));
+    return project.owned_name.empty() ? nullptr
+                                      : &report.problems.emplace_back(gone_problem(project, target));
   if (!is_known_only_here(project, stacks)) return nullptr;
   return &report.problems.emplace_back(undeployed_problem(project, target));
 }

@@ -21,16 +21,27 @@ struct GitFetchResponse {
   GitTree tree = {};
 };
 
+// Another source deploys a project from a directory with the same path, as after the renaming of a
+// repository.
+struct GitHandover {
+  std::string name = {}, question = {};
+  bool is_deployed = false;
+};
+
 struct GitDeployRequest {
   GitRepository repository = {};
   std::string root = {}, commit = {};  // of the checkout
   int64_t time = 0;
   std::string directory = {};  // of the project, below the root
   GitDeployOptions options = {};
-  std::string owned_name = {};               // the project that this directory has deployed before
-  std::vector<std::string> gone_names = {};  // the running projects that the source has lost
+  std::string owned_name = {};                // the project that this directory has deployed before
+  std::vector<std::string> gone_names = {};   // the running projects that it may be a moved copy of
+  std::string claimed_name = {};              // the name that it has had so far, deployed or not
+  std::vector<std::string> taken_names = {};  // by the other directories of the commit
+  std::vector<GitHandover> handovers = {};
   // The inputs of its last success that are the same in this commit. One may stand for a directory.
   std::vector<std::string> unchanged_files = {};
+  std::vector<std::string> changed_files = {};  // the other inputs of its last success
   std::vector<std::string> removed_files = {};  // the inputs of its last success or attempt that are gone
   std::vector<std::string> accepted = {};       // questions
   std::string private_dir = {};                 // It has the socket.
@@ -87,6 +98,12 @@ void fields(A& a, GitFetchResponse& response) {
   a("Tree", response.tree);
 }
 template <class A>
+void fields(A& a, GitHandover& handover) {
+  a("Name", handover.name);
+  a("Question", handover.question);
+  a("Deployed", handover.is_deployed);
+}
+template <class A>
 void fields(A& a, GitDeployRequest& request) {
   a("Repository", request.repository);
   a("Root", request.root);
@@ -96,7 +113,11 @@ void fields(A& a, GitDeployRequest& request) {
   a("Options", request.options);
   a("OwnedName", request.owned_name);
   a("UnchangedFiles", request.unchanged_files);
+  a("ChangedFiles", request.changed_files);
   a("GoneNames", request.gone_names);
+  a("ClaimedName", request.claimed_name);
+  a("TakenNames", request.taken_names);
+  a("Handovers", request.handovers);
   a("RemovedFiles", request.removed_files);
   a("Accepted", request.accepted);
   a("PrivateDir", request.private_dir);

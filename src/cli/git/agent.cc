@@ -67,10 +67,42 @@ class UnattendedDeployer {
     if (out_.warnings.size() < kMaxGitWarnings) out_.warnings.push_back(to_utf8(text));
   }
 
+  bool is_encrypted(const std::string& path) const {
+    const std::string content = compose::read_project_file(checkout_.root + "/" + path).value_or("");
+    return content.contains("ENC[AES256_GCM,data:") ||
+           content.starts_with(std::string_view("\0GITCRYPT\0", 10));
+  }
+
+  // The node is meant to have another version of an encrypted file.
   bool is_changed_file(const std::string& path) const {
-    return std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
-      return is_within("/" + path, clean_absolute_path(unchanged));
-    });
+    return !is_encrypted(path) &&
+           std::ranges::none_of(request_.unchanged_files, [&path](const std::string& unchanged) {
+             return is_within("/" + path, clean_absolute_path(unchanged));
+           });
+  }
+
+  KnownNames list_known_names() const {
+    KnownNames names{{request_.claimed_name, request_.owned_name}, request_.taken_names};
+    for (const GitHandover& handover : request_.handovers) names.own.push_back(handover.name);
+    return names;
+  }
+
+  // Whether Git has deployed it, from this directory or from the one that this replaces.
+  bool is_own_stack(const std::string& name) const {
+    const auto is_handed_over = [&name](const GitHandover& handover) {
+      return handover.name == name && handover.is_deployed;
+    };
+    return name == request_.owned_name || std::ranges::count(request_.gone_names, name) > 0 ||
+           std::ranges::any_of(request_.handovers, is_handed_over);
+  }
+
+  // The project runs from a decrypted copy on its node, which no commit updates.
+  void ask_about_encrypted_files() {
+    for (const std::string& path : request_.changed_files)
+      if (is_encrypted(path))
+        add_question(path +
+                     " is encrypted and has changed. The project uses only the decrypted copy on its "
+                     "node, so update that first.");
   }
 
   // The directory gives a project its name, so a new one may be an earlier one that was moved.
@@ -91,7 +123,9 @@ class UnattendedDeployer {
     if (!request_.options.registry_auth.empty()) {
       TRY(ctx.config.mutable_values()["auths"], parse_json(request_.options.registry_auth));
     }
+    const Result<> named = choose_name(request_.directory, list_known_names(), project_);
     (void)checkout_.examine(project_.load);  // The deployer decides whether the project loads.
+    TRYV(named);
     TRY(const compose::ProjectLocation location, locate_in_checkout(project_));
     const auto announce = [&](const std::string& deployment) -> Result<> {
       TRYV(ctx.client.post(kGitAnnouncementPath,
@@ -99,15 +133,18 @@ class UnattendedDeployer {
       out_.outcome = deployment.empty() ? GitOutcome::kSucceeded : GitOutcome::kOpen;
       return {};
     };
+    for (const GitHandover& handover : request_.handovers)
+      if (handover.name == location.name) TRYV(ask({handover.question}));
     TRYV(announce(""));
 
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
     project_.followed = {.default_node = request_.options.node_id,
-                         .asks_before_takeover = location.name != request_.owned_name,
+                         .asks_before_takeover = !is_own_stack(location.name),
                          .is_changed_file = std::bind_front(&UnattendedDeployer::is_changed_file, this),
                          .removed_files = request_.removed_files,
                          .before_sending = announce};
     ask_about_name(location.name);
+    ask_about_encrypted_files();
     TRYV(ask({}));
     const compose::DeployOptions options{.timeout = std::chrono::seconds(request_.options.timeout_seconds),
                                          .atomic = compose::Atomic::kUnattended,

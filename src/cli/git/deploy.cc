@@ -90,6 +90,18 @@ Result<int> deploy_directory(const compose::Context& ctx, deploy::ProjectOptions
   });
 }
 
+// A single deployment of a followed directory must reach the same project.
+KnownNames list_followed_names(const GitStatus& status, const GitRepository& repository,
+                               const std::string& directory) {
+  KnownNames names;
+  for (const GitSourceStatus& source : status.sources) {
+    if (parse_git_address(source.address).value_or(GitAddress{}).repository.url != repository.url) continue;
+    for (const GitProjectStatus& project : status.projects)
+      if (project.source == source.id && project.directory == directory) names.own.push_back(project.stack);
+  }
+  return names;
+}
+
 Result<int> deploy_once(cli::Session& session, const GitSource& source, const std::string& token,
                         const deploy::ProjectOptions& flags, const compose::DeployOptions& options) {
   const GitRepository& repository = source.address.repository;
@@ -102,9 +114,18 @@ Result<int> deploy_once(cli::Session& session, const GitSource& source, const st
   if (directories.empty()) return fail(no_project_error(source));
 
   deploy::Checkout checkout(root, repository.url, fetched.commit, fetched.time);
+  // A machine that is no manager follows nothing.
+  const GitStatus followed =
+      client::GitApi(session.client).status(client::GitApi::Detail::kWithoutContainers).value_or(GitStatus{});
+  std::map<std::string, deploy::ProjectOptions> projects;  // by directory
   std::map<std::string, std::string> named;
   for (const std::string& directory : directories) {
-    const auto location = locate_in_checkout(make_project_options(checkout, directory, source.options));
+    deploy::ProjectOptions& project = projects[directory] =
+        make_project_options(checkout, directory, source.options);
+    KnownNames names = list_followed_names(followed, repository, directory);
+    for (const auto& [name, other] : named) names.taken.push_back(name);
+    if (!choose_name(directory, names, project)) continue;  // Its deployment reports the error.
+    const auto location = locate_in_checkout(project);
     if (location && !named.try_emplace(location->name, directory).second)
       return fail(Code::kConflict, fmt::format("{} and {} are both the project {}", named[location->name],
                                                directory, location->name));
@@ -114,8 +135,7 @@ Result<int> deploy_once(cli::Session& session, const GitSource& source, const st
   int exit_code = 0;
   for (size_t i = 0, count = directories.size(); i < directories.size(); ++i) {
     const std::string directory = directories[i];
-    const Result<int> code =
-        deploy_directory(ctx, make_project_options(checkout, directory, source.options), flags, options);
+    const Result<int> code = deploy_directory(ctx, projects.at(directory), flags, options);
     // A later project may define the network or the volume that it lacks.
     if (!code && code.error().is(compose::kAbsentResource) && i + 1 < count) {
       directories.push_back(directory);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "compose/load/discovery.h"
 
 namespace panal::git {
 
@@ -24,15 +25,37 @@ deploy::ProjectOptions make_project_options(deploy::Checkout& checkout, const st
   return project;
 }
 
-Result<compose::ProjectLocation> locate_in_checkout(const deploy::ProjectOptions& project) {
-  const compose::LoadOptions& load = project.load;
-  return compose::locate_project(load, [&load](const std::string& path) {
+// Locates the project as if its directory were at `alias`.
+static Result<compose::ProjectLocation> locate_as(compose::LoadOptions load, const std::string& alias) {
+  const std::string directory = std::exchange(load.working_dir, alias);
+  return compose::locate_project(load, [&](const std::string& requested) {
+    const std::string path =
+        is_within(requested, alias) ? directory + requested.substr(alias.size()) : requested;
     const auto is_path = [&](const std::string& name) {
-      return path == clean_absolute_path(name.starts_with('/') ? name : load.working_dir + "/" + name);
+      return path == clean_absolute_path(name.starts_with('/') ? name : directory + "/" + name);
     };
     return !exists(path) && std::ranges::any_of(load.env_files, is_path) ? ""
                                                                          : compose::read_project_file(path);
   });
+}
+
+Result<compose::ProjectLocation> locate_in_checkout(const deploy::ProjectOptions& project) {
+  return locate_as(project.load, project.load.working_dir);
+}
+
+Result<> choose_name(const std::string& directory, const KnownNames& names, deploy::ProjectOptions& project) {
+  TRY(const compose::ProjectLocation location, locate_in_checkout(project));
+  const auto has = [](const std::vector<std::string>& list, const std::string& name) {
+    return std::ranges::count(list, name, compose::normalize_project_name) > 0;
+  };
+  const std::string long_name = compose::normalize_project_name(join(split(directory, '/'), "-"));
+  if (long_name.empty() || has(names.own, location.name)) return {};
+  if (!has(names.own, long_name) && !has(names.taken, location.name)) return {};
+
+  TRY(const compose::ProjectLocation renamed,
+      locate_as(project.load, clean_absolute_path(project.load.working_dir + "/../" + long_name)));
+  project.load.name = renamed.name;
+  return {};
 }
 
 }  // namespace panal::git

@@ -107,7 +107,6 @@ class CommitTest(GitCase):
         self.repository.push({"apps/site/compose.yaml": SITE, "apps/other/compose.yaml": compose_file(web=service())})
         self.follow("--yes").check()
         self.manager.exec("site-web-1", "touch", "/data/orders").check()
-        before = runs(self.manager, "site")
         self.repository.push({"apps/site": None})
         self.sync()
         self.assertEqual((self.states()["site"], len(self.deployment_problems())), ("gone", 1))
@@ -116,15 +115,72 @@ class CommitTest(GitCase):
                               "apps/other/compose.yaml": compose_file({"name": "renamed"}, web=service())})
         self.sync()
         self.assertEqual({row["Directory"]: row["State"] for row in self.projects().values() if row["State"] != "gone"}.get("apps/other"), "question")
-        self.assertEqual((runs(self.manager, "site"), containers(self.manager, "renamed")), (before, {}))
-        self.assertIn("takes it over", self.panal("git", "redeploy", "apps/moved").out)
-        self.panal("git", "redeploy", "--yes", "apps/moved").check()
+        self.assertEqual((self.states()["site"], self.projects()["site"]["Directory"], containers(self.manager, "renamed")), ("current", "apps/moved", {}))
+        self.panal("git", "redeploy", "site").check()
         self.manager.exec("site-web-1", "ls", "/data/orders").check()
 
         self.repository.push({"apps/copy/compose.yaml": compose_file({"name": "site"}, web=service("sleep 1"))})
         self.assertIn('comes from the directory "apps/moved"', self.sync().out)
         self.panal("git", "rm", f"{self.url}#main:apps/*").check()
         self.assertEqual((self.projects(), self.deployment_problems(), list(runs(self.manager, "site"))), ({}, [], ["site-web-1"]))
+
+    def test_a_move_keeps_a_pause_and_directories_may_share_a_name(self) -> None:
+        def proxy(hostname: str) -> str:
+            return compose_file(web=service(hostname=hostname))
+
+        def hostnames() -> list[str]:
+            return [self.manager.exec(name + "-web-1", "hostname").line for name in ("proxy", "hosts-b-proxy")]
+
+        self.repository.push({"hosts/a/proxy/compose.yaml": proxy("a"), "hosts/b/proxy/compose.yaml": proxy("b")})
+        self.follow("--yes", pattern="hosts/*/*").check()
+        self.panal("git", "pause", "proxy").check()
+        self.repository.push({"hosts/a": None, "hosts/c/proxy/compose.yaml": proxy("c")})
+        self.sync().check()
+        self.assertEqual((self.states(), hostnames()), ({"proxy": "paused", "hosts-b-proxy": "current"}, ["a", "b"]))
+        self.panal("git", "resume", "proxy").check()
+        self.sync().check()
+        self.repository.push({"hosts/c": None, "hosts/b/proxy/compose.yaml": proxy("followed")})
+        self.sync()
+        self.assertEqual(hostnames(), ["c", "followed"])
+        self.panal("git", "pause").check()
+        self.repository.push({"hosts/b/proxy/compose.yaml": proxy("once")})
+        self.manager.run_in("env", "-i", "PATH=/usr/bin", PANAL, "-H", "unix://" + self.manager.socket,
+                            "deploy", self.url + "#main:hosts/b/proxy", "--token-file", self.token_file).check()
+        self.assertEqual(hostnames(), ["c", "once"])
+
+    def test_a_renamed_repository_gets_its_projects_after_one_question(self) -> None:
+        self.repository.push({f"apps/{name}/compose.yaml": SITE for name in "ab"})
+        self.follow("--yes").check()
+        before = runs(self.manager, "a")
+        os.rename(self.repository.path, self.root + "/house.git")
+        self.url = self.server.url + "/house.git"
+        self.assertIn("instead of " + self.server.url + "/home.git", self.follow().out)
+        self.assertEqual(len(self.manager.api("GET", "/panal/git").expect().json["Sources"]), 2)
+        self.assertEqual(self.follow("--yes").check().out.count("a: The "), 1)
+        self.assertEqual([source["Address"] for source in self.manager.api("GET", "/panal/git").expect().json["Sources"]], [self.url + "#main:apps/*"])
+        self.assertEqual((self.states(), runs(self.manager, "a"), self.deployment_problems()), ({"a": "current", "b": "current"}, before, []))
+
+    def test_the_root_of_a_renamed_repository_does_not_start_again_with_empty_volumes(self) -> None:
+        self.repository.push({"compose.yaml": SITE})
+        self.follow("--yes", pattern="").check()
+        os.rename(self.repository.path, self.root + "/house.git")
+        self.url = self.server.url + "/house.git"
+        self.assertIn("house is a new project with empty volumes", self.follow("--yes", pattern="").out)
+        self.follow("--yes", "-p", "home", pattern="").check()
+        self.assertEqual((self.states(), containers(self.manager, "house")), ({"home": "current"}, {}))
+
+    def test_a_decrypted_copy_asks_only_when_the_encrypted_file_changes(self) -> None:
+        encrypted = "KEY=ENC[AES256_GCM,data:{},iv:AA==,tag:AA==,type:str]\n"
+        self.repository.push({"apps/site/compose.yaml": compose_file(web=service(hostname="${KEY}")), "apps/site/.env": encrypted.format("AA==")})
+        home = Copy(self.manager, self.manager.data_root + "/projects/home/apps/site")
+        home.write(".env", "KEY=one\n")
+        self.form_swarm()
+        self.follow().check()
+        self.repository.push({"apps/site/.env": encrypted.format("AQ==")})
+        self.assertIn("apps/site/.env is encrypted and has changed", self.sync().out)
+        home.write(".env", "KEY=two\n")
+        self.assertNotIn("remove", self.panal("git", "redeploy", "--yes", "site").check().out)
+        self.assertEqual(self.manager.exec("site-web-1", "hostname").line, "two")
 
     def test_a_missing_variable_and_an_encrypted_file_fail_by_name(self) -> None:
         self.repository.push({"apps/site/compose.yaml": compose_file(web=service(environment={"KEY": "${KEY}"})),
