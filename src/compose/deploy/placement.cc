@@ -19,6 +19,10 @@ bool is_global(const YamlNode& service) {
   return field_or_empty(service, "deploy").text_of("mode").starts_with("global");
 }
 
+bool has_placement(const YamlNode& service) {
+  return !field_or_empty(field_or_empty(service, "deploy"), "placement").entries.empty();
+}
+
 std::vector<std::string> list_constraints(const YamlNode& service) {
   return texts_of(find_path(service, {"deploy", "placement", "constraints"}));
 }
@@ -28,6 +32,16 @@ bool is_pinned_to_one_node(const YamlNode& service) {
     std::erase(constraint, ' ');
     return constraint.starts_with("node.hostname==") || constraint.starts_with("node.id==");
   });
+}
+
+// A constraint on an attribute that is unknown is not met. Swarm compares without regard to case.
+bool meets_constraint(const MachineFacts& machine, const std::string& constraint) {
+  const size_t at = std::min(constraint.find("=="), constraint.find("!="));
+  if (at == constraint.npos) return false;
+  const auto attribute = machine.node_attributes.find(std::string(trim(constraint.substr(0, at))));
+  if (attribute == machine.node_attributes.end()) return false;
+  const bool is_equal = lower(attribute->second) == lower(trim(constraint.substr(at + 2)));
+  return is_equal == (constraint[at] == '=');
 }
 
 class ServicePlacer {
@@ -50,12 +64,12 @@ class ServicePlacer {
     for (const YamlEntry& service : project_.section("services").entries) {
       ServicePlace& place = out_.services[service.key];
       place.ties = find_ties(service);
-      place.reason = find_swarm_reason(service.value);
+      place.reason = find_swarm_reason(service);
       // The loader copies `scale`, which counts the containers of one machine, to `deploy.replicas`.
       const bool has_replicas =
           find_path(service.value, {"deploy", "replicas"}) && !service.value.find("scale");
       place.is_in_swarm = !place.reason.empty() || (has_replicas && place.ties.empty());
-      if (place.reason.empty() && has_replicas)
+      if (place.reason.empty() && (has_replicas || has_placement(service.value)))
         place.reason = place.is_in_swarm ? "it has deploy.replicas" : "it uses " + join(place.ties, ", ");
       if (place.is_in_swarm) check_swarm_service(service);
     }
@@ -90,12 +104,24 @@ class ServicePlacer {
     return is_enabled(mount, "read_only") ? machine_.read_small_files(mount.text_of("source")) : std::nullopt;
   }
 
-  std::string find_swarm_reason(const YamlNode& service) const {
+  // Compose ignores a placement, but here that could start a service on a node that its author has ruled out.
+  bool is_container_placed_at_home(const YamlEntry& service) const {
+    const YamlNode* replicas = find_path(service.value, {"deploy", "replicas"});
+    if (replicas && to_integer(*replicas) > 1) return false;
+    if (find_ignored_fields(service).empty() && rejected_service_fields(project_, service.value).empty())
+      return false;
+    return std::ranges::all_of(list_constraints(service.value), [this](const std::string& constraint) {
+      return meets_constraint(machine_, constraint);
+    });
+  }
+
+  std::string find_swarm_reason(const YamlEntry& entry) const {
+    const YamlNode& service = entry.value;
     const YamlNode& deploy = field_or_empty(service, "deploy");
     if (form_ == ProjectForm::kOnlySwarm) return "the project has no home";
     if (const std::string mode = deploy.text_of("mode"); !mode.empty() && mode != "replicated")
       return "it has the mode " + mode;
-    if (!field_or_empty(deploy, "placement").entries.empty()) return "it has deploy.placement";
+    if (has_placement(service) && !is_container_placed_at_home(entry)) return "it has deploy.placement";
     for (const YamlNode& mount : field_or_empty(service, "volumes").items)
       if (is_cluster_volume(mount)) return "it uses the cluster volume " + mount.text_of("source");
     return {};

@@ -7,6 +7,9 @@
 //   deploy.replicas                              no                              a swarm service
 //   placement, a global or job mode, or a        either way                      a swarm service
 //   cluster volume
+//
+// A single replica with a field that only a container can have stays at home if its placement permits that
+// node.
 #pragma once
 #include "base/json.h"
 #include "compose/project.h"
@@ -29,6 +32,8 @@ struct MachineFacts {
   // Returns nullopt unless the path is a small file of the project, or a directory with a few of them.
   std::function<std::optional<std::vector<SmallFile>>(const std::string& path)> read_small_files;
   bool serves_traefik_labels = false;  // Otherwise, only a proxy on the container's node reads them.
+  // Those that are known, by their names in a constraint, such as node.role.
+  std::map<std::string, std::string> node_attributes = {};
 };
 
 struct ServicePlace {

@@ -13,7 +13,8 @@ static MachineFacts make_test_machine() {
               [](const std::string& path) {
                 return path.ends_with(".conf") ? std::optional(std::vector{SmallFile{"", "YQ=="}})
                                                : std::nullopt;
-              }};
+              },
+          .node_attributes = {{"node.hostname", "home"}, {"node.role", "manager"}}};
 }
 
 static Project load_placed_project(const std::string& services) {
@@ -61,6 +62,22 @@ TEST_CASE("placement: a service that asks for the swarm runs there, or is refuse
   CHECK(place_web("deploy: {mode: global}, networks: [proxy]").contains("services.web.networks.proxy"));
   CHECK(place_web(pinned + ", volumes: ['data:/d']", "db: {image: a, volumes: ['data:/d']}")
             .contains("its own volume data"));
+}
+
+TEST_CASE("placement: a service that must be a container stays at home if its constraints permit that") {
+  const auto place = [](const std::string& fields, const std::string& constraints, int replicas = 1) {
+    return place_web(fields + ", deploy: {replicas: " + std::to_string(replicas) +
+                     ", placement: {constraints: [" + constraints + "]}}");
+  };
+  for (const std::string constraints : {"", "node.role == manager", "node.hostname==Home, node.role!=worker"})
+    CHECK_MESSAGE(place("container_name: a", constraints) == "home", constraints);
+  for (const std::string constraints : {"node.role == worker", "node.role == manager, node.hostname != home",
+                                        "node.labels.zone != a", "home"})
+    CHECK_MESSAGE(place("container_name: a", constraints).contains("web.container_name"), constraints);
+  CHECK(place("cpu_shares: 2", "node.role == manager") == "home");
+  CHECK(place("cpu_shares: 2", "node.role == manager", 2).contains("web.cpu_shares"));
+  CHECK(place("container_name: a, volumes: ['shared:/d']", "").contains("web.container_name"));
+  CHECK(place("hostname: a", "node.role == manager") == "swarm");
 }
 
 TEST_CASE("placement: the two kinds share networks, files and one order") {
