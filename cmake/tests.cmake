@@ -1,6 +1,6 @@
 # Test and benchmark programs.
 
-set(tested_libraries panal_compose panal_filesync panal_unit_tested panal_sys panal_unpack)
+set(tested_libraries panal_project panal_filesync panal_unit_tested panal_sys panal_unpack)
 
 # Virtual time and the engine's simulated host, which the simulators and the unit tests share.
 set(sim_host_sources timeline.cc engine/kernel_network.cc engine/machine.cc engine/runtime.cc engine/storage.cc)
@@ -28,7 +28,7 @@ panal_precompile(sim)
 target_compile_options(sim PRIVATE ${no_unwinding})
 panal_batches(sim "${sim_sources}")
 target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
-target_link_libraries(sim PRIVATE panal_sim_host panal_unit_tested panal_sys)
+target_link_libraries(sim PRIVATE panal_sim_host panal_unit_tested panal_project)
 
 # No fuzzer contains the sources of these targets, so they need no coverage counters. The sanitizer itself stays enabled, because
 # it must match the precompiled header.

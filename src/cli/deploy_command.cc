@@ -13,6 +13,9 @@ namespace panal::cli {
 namespace {
 
 constexpr Flag kProjectDeploy[] = {
+    {"abandon-data", 0, FlagType::kBool, "Deploy even if a service then starts without the data that it had"},
+    {"directory", 0, FlagType::kString,
+     "Directory on the project's node in which the project lives from now on"},
     {"dry-run", 0, FlagType::kBool,
      "Show where each service would run and what would change, and change nothing"},
     {"env", 'e', FlagType::kStringList,
@@ -28,7 +31,7 @@ constexpr Flag kProjectDeploy[] = {
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
     {"swarm", 0, FlagType::kBool, "Give the project no home, and run all of its services in the swarm"},
     {"timeout", 0, FlagType::kDuration, "Undo the deployment if it has not succeeded within this time"},
-    {"yes", 'y', FlagType::kBool, "Answer all questions with yes"},
+    {"yes", 'y', FlagType::kBool, "Accept the consequences that are printed, except for abandoning data"},
 };
 
 constexpr Flag kRepositoryDeploy[] = {
@@ -56,6 +59,9 @@ Result<> check_repository_flags(const Args& args) {
   if (args.get_bool("follow") && args.get_bool("pull"))
     return fail(Code::kInvalid,
                 "--follow deploys only commits: to update the images once, use --pull without it");
+  if (args.has("directory") && names_repository(args))
+    return fail(Code::kInvalid,
+                "--directory does not apply to a URL: deploy the project once from that directory");
   if (args.has("user") && (!args.get_bool("follow") || args.get("user").empty()))
     return fail(Code::kInvalid, "--user needs a name, and --follow");
   return {};
@@ -70,6 +76,10 @@ Result<deploy::ProjectOptions> read_project_options(const Args& args) {
                                  .accepts_all = args.get_bool("yes"),
                                  .removed_variables = args.get_list("env-rm")};
   compose::LoadOptions& load = project.load;
+  project.abandons_data = args.get_bool("abandon-data");
+  if (load.environment.contains("HOME")) project.home = to_utf8(load.environment.at("HOME"));
+  if (args.has("directory"))
+    project.directory = std::filesystem::path(load.working_dir) / args.get("directory");
   if (!args.positional.empty() && !names_repository(args)) {
     std::error_code error;
     load.working_dir = std::filesystem::canonical(args.positional[0], error);

@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "base/suggest.h"
+#include "cli/browser/agent.h"
 #include "cli/command/help.h"
 #include "cli/command/hints.h"
 #include "cli/command/parse.h"
@@ -26,7 +27,6 @@
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
-#include "cli/project/agent.h"
 #include "cli/system/version.h"
 #include "cli/terminal/stdio.h"
 #include "cli/ui/lab_handler.h"
@@ -251,7 +251,7 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
   if (argv[0] == "__migrate-agent") return migration::run_agent(invocation.bin_dir);
   if (argv[0] == "__migrate-guard") return migration::run_guard(invocation.bin_dir);
   if (argv[0] == "__home") return home::run_home_agent(invocation.bin_dir, std::span(argv).subspan(1));
-  if (argv[0] == "__project") return project::run_project_agent();
+  if (argv[0] == "__project") return browser::run_browser_agent();
   if (argv[0] == "__git") return git::run_git_agent(std::span(argv).subspan(1));
   if (argv[0] != "__reference") return std::nullopt;
   const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";

@@ -182,6 +182,7 @@ LocalNodeInfo LocalNodeInfo::decode(const Json& json) {
                     .address = string_at(json, {"Swarm", "NodeAddr"}),
                     .is_manager = bool_at(json, {"Swarm", "ControlAvailable"}),
                     .trust_root = string_at(json, {"Swarm", "Cluster", "TLSInfo", "TrustRoot"})};
+  out.node_count = int_at(json, {"Swarm", "Nodes"});
   for (const Json& manager : array_at(json, {"Swarm", "RemoteManagers"}))
     out.manager_addresses[string_at(manager, {"NodeID"})] = string_at(manager, {"Addr"});
   return out;

@@ -200,6 +200,7 @@ struct LocalNodeInfo {
   bool is_manager = false;
   std::string trust_root;       // PEM; only managers report it
   StringMap manager_addresses;  // by node ID
+  int64_t node_count = 0;       // only managers report it
 
   // Decodes the response of GET /info.
   static LocalNodeInfo decode(const Json& json);

@@ -26,7 +26,7 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
                std::bind_front(&ProjectServices::observe, this)}),
       jobs_(loop, api, client_path_, options.exec_root + "/jobs"),
       last_runs_(loop, deps_.containers, options.data_root) {
-  for (const std::string mode : {"prepare", "operate"}) {
+  for (const std::string mode : {"prepare", "upload", "operate"}) {
     const auto handler = [this, mode](ApiDeps&, Call& call) { return handle_home_job(mode, call); };
     api.route("POST", "/panal/projects/" + mode, Access::kAdmin, handler);
     api.route("POST", "/panal/nodes/{}/projects/" + mode, Access::kAdmin, handler, RouteScope::kSwarmNodes);
@@ -82,8 +82,14 @@ Task<Result<>> ProjectServices::handle_home_job(std::string mode, Call& call) {
 
 Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order,
                                                     std::shared_ptr<CancelToken> cancel) {
-  const auto response =
-      co_await run_client("converge", single_chunk_source(encode_json(order)), nullptr, *cancel);
+  // The Docker API does not tell a container that a person has stopped from one that has failed.
+  std::vector<std::string> stopped;
+  for (const stacks::HomeContainer& container : observe(order.project))
+    if (!container.is_up && container.facts.status == ContainerStatus::kStopped)
+      stopped.push_back(container.facts.id);
+  JsonObject request = to_json(order).get_object();
+  request["Stopped"] = to_json(stopped);
+  const auto response = co_await run_client("converge", single_chunk_source(dump(request)), nullptr, *cancel);
   const auto result = response ? decode_json<stacks::HomeResult>(*response) : fail(response.error());
   co_await facts_.refresh();
   co_return result ? *result : stacks::HomeResult{result.error().message};

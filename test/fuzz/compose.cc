@@ -1,12 +1,13 @@
 // Fuzzes Compose files. An accepted project must round-trip through its rendered form, and an error must have
 // a message. A line with "%%" separates the Compose file from an .env file.
 #include "compose/deploy/parts.h"
-#include "compose/deploy/release.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "compose/project.h"
 #include "compose/stack/stack.h"
 #include "fuzz.h"
+#include "project/model/requests.h"
+#include "project/model/services.h"
 
 using namespace panal;
 using namespace panal::compose;
@@ -46,9 +47,13 @@ static void split_into_parts(const Project& project) {
   const SwarmPart swarm = make_swarm_part(project, *places, ProjectForm::kWithHome, digest);
   MUST(swarm.project.section("services").entries.size() == order.swarm_services.size());
   size_t count = order.swarm_services.size();
-  for (const HomeStep& step : order.home_steps)
-    for (const std::string& name : step.services)
-      count += describe_home_service(project, name, "", "", digest).name == name ? 1 : 0;
+  for (const HomeStep& step : order.home_steps) count += step.services.size();
+  project::Release release{.swarm_services = order.swarm_services};
+  if (project::resolve_services(project, {}, release))
+    for (const project::ResolvedService& service : release.services) {
+      MUST(project::describe_home_service(project, service, "").name == service.name);
+      MUST(project::make_request(service, 1, {}, {}).contains("HostConfig"));
+    }
   MUST(count == project.section("services").entries.size());
 }
 

@@ -49,11 +49,12 @@ FLOORS = {
     "sys": _LOW + ["raft", "image", "network", "filetree"],
     "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "access", "manager", "agent", "node", "doctor", "monitor", "history", "alerts", "recovery", "git", "web", "login", "builder"],
     "compose": ["base", "model"],
+    "project": ["base", "model", "compose", "dockerfile", "sys/tls"],
     "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone
     "client": ["base", "model", "io", "sys"],
     "migration": ["base", "model", "io", "sys", "client"],
-    "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client", "migration", "web"],
+    "cli": ["base", "model", "compose", "project", "dockerfile", "filesync", "io", "sys", "client", "migration", "web"],
     "lab": ["base", "model", "io", "sys", "client", "cli"],
     "daemon": ["*"],
 }

@@ -22,6 +22,13 @@ static void end_with_daemon() {
 }
 
 int run_daemon_job(size_t max_request_bytes, const std::function<Result<std::string>(std::string)>& respond) {
+  return run_daemon_job([&]() -> Result<std::string> {
+    TRY(std::string request, read_all(STDIN_FILENO, max_request_bytes));
+    return respond(std::move(request));
+  });
+}
+
+int run_daemon_job(const std::function<Result<std::string>()>& respond) {
   if (::fcntl(kJobResponseFd, F_SETFD, FD_CLOEXEC) != 0) {
     print_error("only the daemon runs this command");
     return 1;
@@ -29,8 +36,7 @@ int run_daemon_job(size_t max_request_bytes, const std::function<Result<std::str
   if (::getpgrp() == ::getpid()) std::thread(end_with_daemon).detach();
   ::umask(022);
   ::setenv("HOME", "/root", /*overwrite=*/0);
-  Result<std::string> response = read_all(STDIN_FILENO, max_request_bytes);
-  if (response) response = respond(std::move(*response));
+  const Result<std::string> response = respond();
   std::fflush(nullptr);
   const std::string text = response
                                ? *response

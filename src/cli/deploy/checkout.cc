@@ -103,11 +103,11 @@ Result<> Checkout::examine(const compose::LoadOptions& options, const compose::R
   has_all_inputs_ = true;
 
   for (const YamlEntry& service : project->section("services").entries) {
-    for (const std::string& path : compose::list_mounted_paths(*project, service.value))
+    for (const std::string& path : project::list_mounted_paths(*project, service.value))
       if (const auto name = add(path); name && checked)
         checked = PlainFileCheck(root, {}).check(root + "/" + *name);
     const YamlNode& build = compose::field_or_empty(service.value, "build");
-    for (const std::string& path : compose::list_build_paths(*project, service.value)) {
+    for (const std::string& path : project::list_build_paths(*project, service.value)) {
       const auto name = add(path);
       if (!name || !checked) continue;
       const bool is_context = path == clean_absolute_path(build.text_of("context"));
@@ -120,7 +120,7 @@ Result<> Checkout::examine(const compose::LoadOptions& options, const compose::R
   return checked;
 }
 
-Result<> Checkout::examine(const std::string& directory, const compose::ReleaseContent& content) {
+Result<> Checkout::examine(const std::string& directory, const project::Release& content) {
   return examine(
       content.inputs.load_options(), compose::make_recorded_reader(content.inputs),
       [&](const std::string& path) {
@@ -141,7 +141,7 @@ Result<> Checkout::check_swarm_part(const compose::Project& whole, const compose
                 "the project needs these variables, which --env NAME=VALUE sets: " +
                     join(std::vector(whole.unset_variables.begin(), whole.unset_variables.end()), ", "));
   for (const YamlEntry& service : part.section("services").entries)
-    for (const std::string& path : compose::list_bind_sources(part, service.value))
+    for (const std::string& path : project::list_bind_sources(part, service.value))
       if (is_within(path, root))
         return fail(
             Code::kInvalid,

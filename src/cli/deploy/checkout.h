@@ -3,7 +3,7 @@
 #pragma once
 #include <set>
 
-#include "compose/deploy/release.h"
+#include "project/model/services.h"
 
 namespace panal::deploy {
 
@@ -14,7 +14,7 @@ class Checkout {
 
   // Each finds the inputs of the project in `directory`, and fails for one that cannot be used. The first is
   // for a project that its home has loaded.
-  Result<> examine(const std::string& directory, const compose::ReleaseContent& content);
+  Result<> examine(const std::string& directory, const project::Release& content);
   Result<> examine(const compose::LoadOptions& options);
   // Fails for what a project without a home would lack on the nodes.
   Result<> check_swarm_part(const compose::Project& whole, const compose::Project& part) const;

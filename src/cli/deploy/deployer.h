@@ -19,8 +19,9 @@ struct FollowOptions {
 // What a deployment has found out, as far as it has come.
 struct ProjectReport {
   std::string node;  // the name of the home
-  home::Preparation preparation;
-  compose::Plan plan;  // of the swarm's part, in a dry run
+  project::Preparation preparation;
+  std::vector<project::Consequence> questions;  // of a dry run
+  compose::Plan plan;                           // of the swarm's part, in a dry run
   bool adopts = false, is_unchanged = false;
   std::string deployment;  // its ID, once the swarm has accepted it
 };
@@ -31,13 +32,15 @@ struct ProjectOptions {
   bool has_no_home = false, is_dry_run = false, pulls = false, accepts_all = false;
   compose::Variables set_variables = {};
   std::vector<std::string> removed_variables = {};
-  Ask ask = ask_to_continue;
+  Ask ask = ask_at_terminal;
   Checkout* checkout = nullptr;  // set if the project's directory is in one
   std::optional<FollowOptions> followed = {};
   std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
   ProjectReport* report = nullptr;
-  bool abandons_data = false;  // --abandon-data
-  std::string home = {};  // for `~` in a checkout: the HOME of the person who deploys it; empty if unknown
+  bool abandons_data = false;              // --abandon-data
+  std::string home = {};                   // the HOME of the person who deploys; empty if unknown
+  std::string directory = {};              // --directory
+  std::vector<std::string> accepted = {};  // the statements that a person has agreed to already
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

@@ -2,38 +2,54 @@
 
 #include <unistd.h>
 
+#include <thread>
+
 #include "cli/command/session.h"
 #include "client/credentials.h"
+#include "client/projects.h"
+#include "client/swarm.h"
 #include "compose/absent_resource.h"
 
 namespace panal::deploy {
 
 // Each level of `include` takes one.
 static constexpr int kMaxPreparationRounds = 100;
+// A request holds its files in memory several times, so any more go straight to the home's disk.
+static constexpr size_t kMaxInlineBytes = 2 << 20;
 
-Result<> ask_to_continue(const std::vector<std::string>& statements) {
+Result<> ask_to_continue(const std::vector<std::string>& statements, const std::string& flag) {
   if (!::isatty(STDIN_FILENO))
     return fail(Code::kInvalid,
-                join(statements, "\n") + "\nNothing was changed. To deploy all the same, add --yes.");
+                join(statements, "\n") + "\nNothing was changed. To go on all the same, add " + flag + ".");
   for (const std::string& statement : statements) cli::print_escaped_line(statement);
   return cli::confirm("Continue?") ? Result<>{} : fail(Code::kCancelled, "Nothing was changed.");
 }
 
-HomeSession::HomeSession(const compose::Context& ctx, compose::ProjectLocation location,
-                         const std::string& node_id, home::PrepareRequest request, Ask ask,
-                         const Checkout* checkout)
-    : ctx_(ctx),
-      ask_(std::move(ask)),
-      checkout_(checkout),
-      location_(std::move(location)),
-      node_id_(node_id),
-      request_(std::move(request)) {}
+Result<> ask_at_terminal(const std::vector<project::Consequence>& consequences) {
+  std::vector<std::string> statements;
+  std::set<std::string> flags;
+  for (const project::Consequence& consequence : consequences) {
+    statements.push_back(consequence.text);
+    flags.insert(consequence.abandons_data() ? "--abandon-data" : "--yes");
+  }
+  return ask_to_continue(statements, join(std::vector(flags.begin(), flags.end()), " and "));
+}
+
+std::vector<project::Consequence> list_questions(const project::Preparation& preparation) {
+  std::vector<project::Consequence> questions;
+  for (const std::string& text : preparation.questions) {
+    const auto found = std::ranges::find(preparation.consequences, text, &project::Consequence::text);
+    questions.push_back(found != preparation.consequences.end() ? *found
+                                                                : project::Consequence{.text = text});
+  }
+  return questions;
+}
 
 // The response has the output of builds and pulls, a null byte, and the result.
-Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, const std::string& job,
-                       const std::string& request) {
+static Result<Json> read_job_response(const compose::Context& ctx,
+                                      const std::function<Result<>(const client::BodySink&)>& send) {
   std::optional<std::string> result;
-  const auto receive = [&](std::string_view data) {
+  TRYV(send([&](std::string_view data) {
     if (!result) {
       const size_t end = data.find('\0');
       if (ctx.progress == compose::ProgressMode::kText)
@@ -44,9 +60,7 @@ Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, 
     }
     result->append(data);
     return true;
-  };
-  const std::string prefix = node_id.empty() ? "/panal" : "/panal/nodes/" + node_id;
-  TRYV(ctx.client.stream("POST", prefix + "/projects/" + job, receive, request));
+  }));
   if (!result) return fail(Code::kUnavailable, "the connection to the project's node has ended");
   TRY(Json json, parse_json(*result));
   if (bool_at(json, {"Absent"}))
@@ -55,26 +69,78 @@ Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, 
   return json;
 }
 
-Result<home::Preparation> HomeSession::prepare() {
+static std::string name_job_route(const std::string& node_id, const std::string& job) {
+  return (node_id.empty() ? "/panal" : "/panal/nodes/" + node_id) + "/projects/" + job;
+}
+
+Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, const std::string& job,
+                       const std::string& request) {
+  return read_job_response(ctx, [&](const client::BodySink& sink) {
+    return ctx.client.stream("POST", name_job_route(node_id, job), sink, request);
+  });
+}
+
+Result<std::optional<project::Preparation>> prepare_rollback(const compose::Context& ctx,
+                                                             const std::string& name, uint64_t revision,
+                                                             project::Consent consent, bool is_dry_run) {
+  const client::ProjectApi api(ctx.client, name);
+  const Result<client::ProjectInfo> info = api.inspect();
+  if (!info || !info->home || info->home->node_id.empty()) return std::nullopt;
+  TRY(client::HomeReleaseInfo current, api.read_release());
+  TRY(client::HomeReleaseInfo target, api.read_release(std::to_string(revision)));
+  if (target.release.content.empty()) return std::nullopt;
+  TRY(const client::LocalNodeInfo local, ctx.client.swarm().local_node());
+  const project::PrepareRequest request{.project = name,
+                                        .target = std::move(target.release),
+                                        .is_dry_run = is_dry_run,
+                                        .consent = std::move(consent),
+                                        .current = std::move(current.release),
+                                        .kept_origins = std::move(current.origins)};
+  TRY(const Json response, call_home(ctx, info->home->node_id == local.node_id ? "" : info->home->node_id,
+                                     "prepare", encode_json(request)));
+  TRY(project::Preparation preparation, from_json<project::Preparation>(response));
+  // A home of 0.22 takes the request for a deployment.
+  return preparation.needs_upload ? std::nullopt : std::optional(std::move(preparation));
+}
+
+Result<> HomeSession::upload(const std::vector<std::string>& paths) const {
+  TRY(auto pipe, make_pipe());
+  Result<> written;
+  std::jthread writer([&, fd = std::move(pipe.second)] {
+    written = write_all(fd.get(), request_.project + "\n");
+    if (written) written = copy_->write_contents(paths, fd.get());
+  });
+  const Result<Json> response = read_job_response(ctx_, [&](const client::BodySink& sink) {
+    return ctx_.client.upload("POST", name_job_route(node_id_, "upload"), pipe.first.get(), sink);
+  });
+  pipe.first.reset();
+  writer.join();
+  if (!response && response.error().is(client::kUnknownRoute))
+    return fail(
+        Code::kUnsupported, compose::kAbsentResource,
+        "sending this much needs a later release on the project's node and on this manager: upgrade them");
+  return response ? written : fail(response.error());
+}
+
+Result<project::Preparation> HomeSession::prepare() {
   for (int round = 0; round < kMaxPreparationRounds; ++round) {
-    if (copy_) request_.upload = copy_->upload();
+    if (copy_) request_.source.tree = copy_->tree();
     TRY(const Json response, call_home(ctx_, node_id_, "prepare", encode_json(request_)));
-    TRY(home::Preparation preparation, from_json<home::Preparation>(response));
-    if (request_.edit && !preparation.needed_files.empty())
-      return fail(Code::kNotFound, "the node has lost its copy of " + join(preparation.needed_files, ", "));
+    TRY(project::Preparation preparation, from_json<project::Preparation>(response));
+    if (preparation.needs_credentials)
+      request_.credentials = dump(JsonObject{{"auths", client::load_all_credentials(ctx_.config)}});
     if (preparation.needs_upload) {
       TRY(copy_,
           checkout_ ? LocalCopy::read(location_, *checkout_, request_.current) : LocalCopy::read(location_));
-      request_.environment.reset();
-    } else if (!preparation.needed_files.empty() && copy_) {
-      TRYV(copy_->add_contents(preparation.needed_files));
-    } else if (preparation.needs_credentials) {
-      request_.credentials = dump(JsonObject{{"auths", client::load_all_credentials(ctx_.config)}});
-    } else if (!preparation.questions.empty() && !request_.is_dry_run) {
-      TRYV(ask_(preparation.questions));
-      std::ranges::move(preparation.questions, std::back_inserter(request_.accepted));
-    } else {
+      request_.source.environment.reset();
+    } else if (preparation.needed_files.empty()) {
       return preparation;
+    } else if (copy_) {
+      TRY(const auto large,
+          copy_->add_contents(preparation.needed_files, request_.is_dry_run ? SIZE_MAX : kMaxInlineBytes));
+      if (!large.empty()) TRYV(upload(large));
+    } else {
+      return fail(Code::kNotFound, "the node has lost its copy of " + join(preparation.needed_files, ", "));
     }
   }
   return fail(Code::kInternal, "the project's node keeps asking for more files");

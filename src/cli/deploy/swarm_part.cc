@@ -9,7 +9,7 @@
 namespace panal::deploy {
 
 SwarmPart::SwarmPart(const compose::Context& ctx, const compose::Project& project,
-                     const home::Preparation& preparation, compose::ProjectForm form, bool pulls,
+                     const project::Preparation& preparation, compose::ProjectForm form, bool pulls,
                      compose::DeployOptions options)
     : ctx_(ctx),
       whole_(project),

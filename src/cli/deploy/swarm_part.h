@@ -2,15 +2,15 @@
 #pragma once
 #include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/plan.h"
-#include "cli/home/messages.h"
 #include "compose/deploy/parts.h"
+#include "project/model/messages.h"
 
 namespace panal::deploy {
 
 class SwarmPart {
  public:
   SwarmPart(const compose::Context& ctx, const compose::Project& project,
-            const home::Preparation& preparation, compose::ProjectForm form, bool pulls,
+            const project::Preparation& preparation, compose::ProjectForm form, bool pulls,
             compose::DeployOptions options);
 
   // Whether the project has anything for the swarm.

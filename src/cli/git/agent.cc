@@ -58,8 +58,9 @@ class UnattendedDeployer {
     if (data == Data::kAbandoned) out_.data_questions.push_back(question);
   }
 
-  Result<> ask(const std::vector<std::string>& questions) {
-    for (const std::string& question : questions) add_question(question);
+  Result<> ask(const std::vector<project::Consequence>& questions) {
+    for (const project::Consequence& question : questions)
+      add_question(question.text, question.abandons_data() ? Data::kAbandoned : Data::kKept);
     return out_.questions.empty() ? Result<>{} : fail(Code::kCancelled, join(out_.questions, " "));
   }
 
@@ -134,9 +135,10 @@ class UnattendedDeployer {
       return {};
     };
     for (const GitHandover& handover : request_.handovers)
-      if (handover.name == location.name) TRYV(ask({handover.question}));
+      if (handover.name == location.name) TRYV(ask({{.text = handover.question}}));
     TRYV(announce(""));
 
+    project_.accepted = request_.accepted;
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
     project_.followed = {.default_node = request_.options.node_id,
                          .asks_before_takeover = !is_own_stack(location.name),

@@ -193,7 +193,7 @@ Result<> confirm_releases(const GitStatus& status, const deploy::ProjectOptions&
         is_excluded_directory(project.directory, excludes))
       statements.push_back("The project " + project.stack +
                            " keeps running, but no longer follows the repository.");
-  if (!statements.empty() && !flags.accepts_all) return flags.ask(statements);
+  if (!statements.empty() && !flags.accepts_all) return deploy::ask_to_continue(statements);
   for (const std::string& statement : statements) cli::print_escaped_line(statement);
   return {};
 }

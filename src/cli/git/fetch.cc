@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "cli/home/disk_files.h"
-#include "cli/home/messages.h"
 #include "client/process.h"
+#include "project/machine/local_disk.h"
+#include "project/model/messages.h"
 #include "sys/process/git_commands.h"
 
 namespace panal::git {
@@ -44,7 +44,7 @@ Result<std::string> run_tool(std::vector<std::string> argv, std::vector<std::str
   if (!run && run.error().code == Code::kNotFound)
     return fail(Code::kNotFound,
                 fmt::format("deploying from Git needs the program {} on {}: install the package {}", program,
-                            home::read_host_name(), program == "git" ? "git" : "openssh-client"));
+                            project::read_host_name(), program == "git" ? "git" : "openssh-client"));
   TRYV(run);
   if (run->exit.code == 0) return run->output;
   ::lseek(errors.get(), 0, SEEK_SET);
@@ -177,9 +177,9 @@ class RepositoryFetcher {
   }
 
   static Result<> check_limits(size_t file_count, uint64_t total_bytes) {
-    if (file_count <= home::kMaxSentFiles && total_bytes <= kMaxCheckoutBytes) return {};
+    if (file_count <= project::kMaxSentFiles && total_bytes <= kMaxCheckoutBytes) return {};
     return fail(Code::kTooLarge, fmt::format("the commit has more than {} files or {} GiB",
-                                             home::kMaxSentFiles, kMaxCheckoutBytes >> 30));
+                                             project::kMaxSentFiles, kMaxCheckoutBytes >> 30));
   }
 
   Task<Result<>> check_out(GitCommands& git, std::string ref) {
@@ -214,10 +214,11 @@ class RepositoryFetcher {
       if (entry->path().filename() == ".git") {
         submodule_links.push_back(entry->path());
       } else if (path == to_utf8(path) && !fs::is_directory(entry->symlink_status(error))) {
-        const home::DiskFile file = home::read_disk_file(entry->path());
-        out_.tree[path] = entry->is_symlink(error) ? std::string(kGitLinkPrefix) + to_utf8(file.content)
-                                                   : file.version.substr(0, kFileVersionLength);
-        TRYV(check_limits(out_.tree.size(), total_bytes += file.content.size()));
+        const project::Disk& disk = project::local_disk();
+        out_.tree[path] = entry->is_symlink(error)
+                              ? std::string(kGitLinkPrefix) + to_utf8(disk.read_link(entry->path()))
+                              : disk.read_version(entry->path()).substr(0, kFileVersionLength);
+        TRYV(check_limits(out_.tree.size(), total_bytes += disk.status(entry->path()).size));
       }
     }
     if (error) return fail(sys_error(error.value(), "read", root));

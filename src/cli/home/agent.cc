@@ -1,51 +1,115 @@
 #include "cli/home/agent.h"
 
 #include "cli/command/daemon_job.h"
-#include "cli/home/converge.h"
+#include "cli/compose/operations/containers.h"
+#include "cli/format/values.h"
+#include "cli/home/client_engine.h"
 #include "cli/home/operations.h"
-#include "cli/home/prepare.h"
+#include "cli/service/failure_report.h"
 #include "compose/load/discovery.h"
+#include "project/home/order.h"
+#include "project/home/prepare.h"
+#include "project/machine/local_disk.h"
+#include "project/state/store.h"
 
 namespace panal::home {
 
-static constexpr size_t kMaxAgentRequestBytes = 2 * kMaxSentBytes;
+namespace {
 
-static Result<std::string> respond_to_preparation(const compose::Context& ctx, const std::string& data_root,
-                                                  std::string text) {
-  TRY(auto request, decode_json<PrepareRequest>(std::exchange(text, {})));
+constexpr size_t kMaxAgentRequestBytes = 2 * project::kMaxSentBytes;
+
+template <class Request>
+Result<Request> read_request() {
+  TRY(const std::string text, read_all(STDIN_FILENO, kMaxAgentRequestBytes));
+  TRY(Request request, decode_json<Request>(text));
   TRYV(compose::validate_project_name(request.project));
+  return request;
+}
+
+Result<std::string> respond_to_preparation(const project::Machine& machine) {
+  TRY(auto request, read_request<project::PrepareRequest>());
   if (request.credentials) ::setenv("DOCKER_AUTH_CONFIG", request.credentials->c_str(), /*overwrite=*/1);
-  if (request.environment && request.environment->contains("SSH_AUTH_SOCK"))
-    ::setenv("SSH_AUTH_SOCK", request.environment->at("SSH_AUTH_SOCK").c_str(), /*overwrite=*/1);
-  TRY(const Preparation preparation, prepare_project(ctx, data_root, std::move(request)));
+  if (const auto& shell = request.source.environment; shell && shell->contains("SSH_AUTH_SOCK"))
+    ::setenv("SSH_AUTH_SOCK", shell->at("SSH_AUTH_SOCK").c_str(), /*overwrite=*/1);
+  TRY(const project::Preparation preparation, project::prepare_project(machine, std::move(request)));
   return encode_json(preparation);
 }
 
-static Result<std::string> respond_to_order(const compose::Context& ctx, const std::string& data_root,
-                                            const std::string& text) {
-  TRY(const auto order, decode_json<stacks::HomeOrder>(text));
-  TRYV(compose::validate_project_name(order.project));
-  return encode_json(carry_out_order(ctx, ProjectStore(data_root, order.project), order));
+// The input is a line with the project's name, and then a line "DIGEST SIZE" and the bytes of each file.
+Result<std::string> receive_contents(const project::Machine& machine) {
+  std::array<char, 64 << 10> buffer;
+  const auto read_line = [&buffer] {
+    return std::fgets(buffer.data(), 300, stdin) ? std::string(trim(buffer.data())) : "";
+  };
+  TRY(const std::string name, compose::validate_project_name(read_line()));
+  const project::Store store(machine, name);
+  TRY(const Fd pin, store.pin_content());
+  size_t total = 0;
+  for (std::string line = read_line(); !line.empty(); line = read_line()) {
+    const std::vector<std::string> words = split(line, ' ');
+    size_t left = static_cast<size_t>(parse_int(words.back()).value_or(-1));
+    if (left > project::kMaxFileBytes || (total += left) > project::kMaxSentBytes)
+      return fail(Code::kTooLarge, "the files exceed the limit");
+    TRYV(store.add_content(words.front(), [&](const project::ByteSink& sink) -> Result<> {
+      for (size_t size = 0; (size = std::fread(buffer.data(), 1, std::min(left, buffer.size()), stdin)) > 0;
+           left -= size)
+        TRYV(sink({buffer.data(), size}));
+      return {};
+    }));
+  }
+  return "{}";
 }
 
-static Result<std::string> respond_to_operation(const compose::Context& ctx, const std::string& data_root,
-                                                const std::string& text) {
-  TRY(const auto request, decode_json<OperationRequest>(text));
-  TRYV(compose::validate_project_name(request.project));
-  TRY(const JsonObject response, run_operation(ctx, data_root, request));
-  return dump(response);
+// Without a service that the leader has named, it takes the first container that shows a failure.
+std::string read_failure_output(const compose::Context& ctx, const stacks::HomeOrder& order) {
+  for (const compose::ProjectContainer& container : compose::list_project_containers(ctx, order.project)
+                                                        .value_or(std::vector<compose::ProjectContainer>())) {
+    const auto details = ctx.client.containers().inspect(container.id);
+    if (!details || container.is_one_off) continue;
+    const bool shows_failure = details->exit_code != 0 || details->health == "unhealthy";
+    const bool is_set_aside =
+        !order.release.find(container.service) && std::ranges::count(order.obsolete, container.service) == 0;
+    if (order.failed_service.empty() ? !shows_failure || is_set_aside
+                                     : container.service != order.failed_service)
+      continue;
+    std::vector<std::string> lines =
+        cli::read_last_lines(details->has_tty, [&](const auto& options, const client::BodySink& sink) {
+          return ctx.client.containers().logs(container.id, options, sink);
+        });
+    if (details->health == "unhealthy" && !trim(details->health_output).empty())
+      lines.push_back("The last health check: " + to_utf8(trim(details->health_output).substr(0, 500)));
+    return join(lines, "\n") + (lines.empty() ? "" : "\n");
+  }
+  return {};
 }
+
+Result<std::string> respond_to_order(const compose::Context& ctx, const project::Machine& machine) {
+  TRY(const auto order, read_request<project::Order>());
+  stacks::HomeResult result;
+  if (order.action == HomeAction::kRestore) result.output = read_failure_output(ctx, order);
+  if (const Result<> done = project::carry_out_order(machine, order); !done)
+    result.error = to_utf8(done.error().message);
+  return encode_json(result);
+}
+
+}  // namespace
 
 int run_home_agent(const std::string& bin_dir, std::span<const std::string> arguments) {
-  return cli::run_daemon_job(kMaxAgentRequestBytes, [&](std::string text) -> Result<std::string> {
+  return cli::run_daemon_job([&]() -> Result<std::string> {
     if (arguments.size() != 3) return fail(Code::kInvalid, "only the daemon runs this command");
     const client::Config config = client::Config::load("");
     const client::ConnectionOptions connection{.host = "unix://" + arguments[0]};
     TRY(client::Address address, client::resolve_address(config, connection));
     const compose::Context ctx{client::Client(std::move(address), {}, ""), config, bin_dir, connection};
-    if (arguments[2] == "operate") return respond_to_operation(ctx, arguments[1], text);
-    return arguments[2] == "prepare" ? respond_to_preparation(ctx, arguments[1], std::move(text))
-                                     : respond_to_order(ctx, arguments[1], text);
+    const std::unique_ptr<project::Engine> engine = make_client_engine(ctx);
+    const project::Machine machine{project::local_disk(), *engine, cli::wall_time_now, arguments[1],
+                                   project::read_host_name()};
+    if (arguments[2] == "prepare") return respond_to_preparation(machine);
+    if (arguments[2] == "upload") return receive_contents(machine);
+    if (arguments[2] == "converge") return respond_to_order(ctx, machine);
+    TRY(const auto request, read_request<project::OperationRequest>());
+    TRY(const JsonObject response, run_operation(ctx, machine, request));
+    return dump(response);
   });
 }
 

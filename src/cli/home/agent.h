@@ -1,5 +1,5 @@
-// The hidden command `panal __home SOCKET DATA_ROOT prepare|converge`, which the daemon runs at a project's
-// home.
+// The hidden command `panal __home SOCKET DATA_ROOT prepare|upload|converge|operate`, which the daemon runs
+// at a project's home.
 #pragma once
 #include <span>
 #include <string>

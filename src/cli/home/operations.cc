@@ -4,11 +4,11 @@
 
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
-#include "cli/home/edit.h"
-#include "cli/home/images.h"
 #include "client/credentials.h"
 #include "client/images.h"
 #include "client/networks.h"
+#include "project/home/edit.h"
+#include "project/model/requests.h"
 
 namespace panal::home {
 
@@ -27,13 +27,14 @@ JsonObject check_for_newer_image(const compose::Context& ctx, const std::string&
   return verdict(std::ranges::any_of(pulled, is_current) ? "current" : "outdated");
 }
 
-static Result<JsonObject> check_container_images(const compose::Context& ctx, const HomeSurvey& survey) {
+static Result<JsonObject> check_container_images(const compose::Context& ctx, const project::Engine& engine,
+                                                 const project::HomeState& home) {
   JsonArray images;
-  for (const auto& [service, containers] : survey.containers) {
-    const client::ContainerDetails& container = survey.details.at(containers.front().id);
+  for (const auto& [service, containers] : home.containers) {
+    const project::Container& container = containers.front();
     TRY(const Json image, ctx.client.images().inspect_raw(container.image_id));
     images.push_back(check_for_newer_image(ctx, service, container.image,
-                                           is_local_only(ctx, container.image_id)
+                                           engine.is_local_only(container.image_id)
                                                ? std::vector<std::string>()
                                                : strings_at(image, {"RepoDigests"})));
   }
@@ -41,10 +42,10 @@ static Result<JsonObject> check_container_images(const compose::Context& ctx, co
 }
 
 // As `compose -p PROJECT` does. A release adds the hooks of its services.
-static Result<> control_containers(const compose::Context& ctx, const HomeSurvey& survey,
-                                   const OperationRequest& request) {
-  compose::Project project = survey.previous_project.value_or(compose::Project());
-  project.name = request.project;
+static Result<> control_containers(const compose::Context& ctx, const project::HomeState& home,
+                                   const project::OperationRequest& request) {
+  const compose::Project project =
+      project::make_lifecycle(request.project, home.is_deployed ? *home.previous : project::Release());
   compose::ActualState actual;
   TRY(actual.containers, compose::list_project_containers(ctx, project.name));
   const compose::SelectionKind kind =
@@ -80,25 +81,26 @@ static Result<JsonObject> remove_compose_project(const compose::Context& ctx, co
   return JsonObject{{"Warnings", std::move(warnings)}};
 }
 
-Result<JsonObject> run_operation(const compose::Context& ctx, const std::string& data_root,
-                                 const OperationRequest& request) {
-  TRY(const HomeSurvey survey,
-      survey_home(ctx, ProjectStore(data_root, request.project), data_root + "/projects",
-                  {.project = request.project, .current = request.current}));
-  if (request.action == ProjectAction::kSource) return read_source(survey, request.project);
-  if (survey.containers.empty())
-    return fail(Code::kNotFound, "the node has no containers of project " + request.project);
-  if (request.action == ProjectAction::kImages) return check_container_images(ctx, survey);
-  if (request.action == ProjectAction::kRemove && !survey.previous) {
-    // A new project of that name then finds the data in paths such as ./data.
-    if (!survey.directory.empty() && survey.claim.directory != survey.directory)
-      TRYV(ProjectStore(data_root, request.project).write_claim({survey.directory}));
-    return remove_compose_project(ctx, request.project);
+Result<JsonObject> run_operation(const compose::Context& ctx, const project::Machine& machine,
+                                 const project::OperationRequest& request) {
+  const project::Store store(machine, request.project);
+  if (request.action == ProjectAction::kRemove) {
+    // A new project of that name then finds the variables, and the daemon records where the data is.
+    TRY(const Fd lock, store.lock());
+    if (request.current.content.empty()) return remove_compose_project(ctx, request.project);
+    TRYV(store.write_last_release(request.current));
+    return JsonObject();
   }
+  TRY(const project::HomeState home, project::survey_home(machine, store, request.current));
+  if (request.action == ProjectAction::kSource)
+    return project::read_source(machine.disk, home, request.project);
+  if (home.containers.empty())
+    return fail(Code::kNotFound, "the node has no containers of project " + request.project);
+  if (request.action == ProjectAction::kImages) return check_container_images(ctx, machine.engine, home);
   if (request.action != ProjectAction::kStart && request.action != ProjectAction::kStop &&
       request.action != ProjectAction::kRestart)
     return fail(Code::kInvalid, "a node has no such operation");
-  TRYV(control_containers(ctx, survey, request));
+  TRYV(control_containers(ctx, home, request));
   return JsonObject();
 }
 

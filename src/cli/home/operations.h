@@ -1,7 +1,7 @@
 // What a node does for a project outside a deployment, whether Panal or Compose has created its containers.
 #pragma once
 #include "cli/compose/operations/context.h"
-#include "cli/home/messages.h"
+#include "project/model/messages.h"
 
 namespace panal::home {
 
@@ -11,7 +11,7 @@ JsonObject check_for_newer_image(const compose::Context& ctx, const std::string&
                                  const std::string& image, const std::vector<std::string>& pulled);
 
 // Returns the response to the request's action.
-Result<JsonObject> run_operation(const compose::Context& ctx, const std::string& data_root,
-                                 const OperationRequest& request);
+Result<JsonObject> run_operation(const compose::Context& ctx, const project::Machine& machine,
+                                 const project::OperationRequest& request);
 
 }  // namespace panal::home

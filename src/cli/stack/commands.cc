@@ -203,10 +203,13 @@ constexpr Flag kList[] = {
 constexpr Flag kQuietRevisions[] = {
     {"quiet", 'q', FlagType::kBool, "Print only the numbers of the revisions"}};
 constexpr Flag kStackRollback[] = {
+    {"abandon-data", 0, FlagType::kBool,
+     "Roll a project back even if a service then starts without the data that it had"},
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to run"},
     {"dry-run", 0, FlagType::kBool, "Check the rollback and show what would change, but change nothing"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
     {"timeout", 0, FlagType::kDuration, "Fail the rollback if it has not succeeded within this time"},
+    {"yes", 'y', FlagType::kBool, "Accept the consequences that are printed, except for abandoning data"},
 };
 constexpr Flag kStackCancel[] = {
     {"force", 'f', FlagType::kBool, "Roll back even if that interrupts a running job"}};
@@ -278,7 +281,8 @@ Result<> wait_for_tasks_to_stop(Session& session, const std::string& stack) {
 Result<int> remove_stacks(Session& session) {
   std::vector<std::string> errors;
   for (const auto& stack : session.args.positional) {
-    auto result = remove_project(session.client, stack);
+    auto result =
+        remove_project({session.client, session.config, session.bin_dir, session.connection}, stack);
     // The result is false if the stack had nothing to remove.
     if (result && *result && !session.args.get_bool("detach"))
       if (auto stopped = wait_for_tasks_to_stop(session, stack); !stopped) result = fail(stopped.error());

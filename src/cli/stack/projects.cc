@@ -9,10 +9,8 @@
 #include "base/path.h"
 #include "base/terminal_text.h"
 #include "cli/compose/swarm/removal.h"
+#include "cli/deploy/home_session.h"
 #include "cli/stack/wait.h"
-#include "client/networks.h"
-#include "compose/deploy/release.h"
-#include "compose/plan/labels.h"
 #include "compose/spec/scalars.h"
 #include "compose/stack/stack.h"
 
@@ -20,17 +18,17 @@ namespace panal::cli {
 
 static constexpr int kDetachPolls = 100;
 
-static Result<compose::ReleaseContent> read_release_content(const client::ProjectApi& api,
-                                                            const std::string& revision) {
+static Result<project::Release> read_release_content(const client::ProjectApi& api,
+                                                     const std::string& revision) {
   TRY(const client::HomeReleaseInfo info, api.read_release(revision));
   if (info.release.content.empty())
     return fail(Code::kNotFound,
                 "only a project with a home keeps its files: use \"panal stack export\" instead");
-  return decode_json<compose::ReleaseContent>(info.release.content);
+  return decode_json<project::Release>(info.release.content);
 }
 
 // Env files and secrets are inputs too, but no sources.
-static std::vector<std::string> list_source_files(const compose::ReleaseContent& content) {
+static std::vector<std::string> list_source_files(const project::Release& content) {
   const auto project = compose::load_recorded_project(content.inputs);
   std::vector<std::string> paths = project ? project->files : std::vector<std::string>();
   for (const auto& [path, text] : content.inputs.contents)
@@ -42,7 +40,8 @@ static std::vector<std::string> list_source_files(const compose::ReleaseContent&
 Result<int> print_stack_source(Session& session) {
   const std::vector<std::string>& words = session.args.positional;
   TRY(const auto content, read_release_content({session.client, words[0]}, words.size() > 1 ? words[1] : ""));
-  if (content.containers) print_stack_warning("the containers of this revision differed from its files");
+  if (content.containers || content.is_captured)
+    print_stack_warning("the containers of this revision differed from its files");
   const std::vector<std::string> paths = list_source_files(content);
   std::string common = content.directory;
   for (const std::string& path : paths)
@@ -66,15 +65,20 @@ Result<int> print_stack_source(Session& session) {
   return 0;
 }
 
-Result<bool> remove_project(const client::Client& client, const std::string& stack) {
+Result<bool> remove_project(const compose::Context& ctx, const std::string& stack) {
+  const client::Client& client = ctx.client;
   const client::ProjectApi api(client, stack);
   const Result<client::ProjectInfo> info = api.inspect();
   const bool has_home = info && info->home && info->service_count > 0;
   if (!has_home) return compose::remove_stack(client, stack, compose::print_line, print_error);
 
   for (const std::string& service : info->home->services)
-    print_escaped_line(fmt::format("Removing container {} on {}", compose::scoped_name(stack, service),
-                                   info->home->hostname));
+    print_escaped_line(fmt::format("Removing container {} on {}", service, info->home->hostname));
+  // The home has the last release already, unless 0.22 has deployed that or the node was restored.
+  if (const auto current = api.read_release(); current && !info->home->node_id.empty())
+    (void)deploy::call_home(
+        ctx, info->home->node_id, "operate",
+        encode_json(project::OperationRequest{ProjectAction::kRemove, stack, current->release}));
   TRY(const std::vector<std::string> warnings, api.remove_home());
   for (const std::string& warning : warnings) print_stack_warning(warning);
   // The swarm learns a moment later that the containers have left its networks.
@@ -99,46 +103,13 @@ bool print_home_hint(const Session& session) {
   return true;
 }
 
-std::vector<NetworkUser> list_network_users(const client::Client& client, const std::string& stack) {
-  const auto info = client::ProjectApi(client, stack).inspect();
-  if (!info || !info->home) return {};
-  const Result<Json> running =
-      client.with_timeout(10s).get("/panal/nodes/" + info->home->node_id + "/engine/containers/json");
-  if (!running) return {};
-  const auto is_own = [&stack](const Json& container) {
-    return string_at(container, {"Labels", compose::label::kProject}) == stack;
-  };
-  const auto name_of_container = [](const Json& container) {
-    return join(strings_at(container, {"Names"}), ",").erase(0, 1);
-  };
-  std::vector<NetworkUser> users;
-  for (const Json& owner : array_at(*running, {})) {
-    if (!is_own(owner)) continue;
-    const std::string service =
-        compose::scoped_name(stack, string_at(owner, {"Labels", compose::label::kService}));
-    for (const Json& user : array_at(*running, {}))
-      if (!is_own(user) &&
-          string_at(user, {"HostConfig", "NetworkMode"}) == "container:" + string_at(owner, {"Id"}))
-        users.push_back({name_of_container(user), name_of_container(owner), service});
-  }
-  return users;
-}
-
-void warn_about_network_users(const std::vector<NetworkUser>& users, const compose::Plan& plan) {
-  for (const NetworkUser& user : users)
-    if (std::ranges::count(plan, user.owner_service, &compose::PlannedChange::name) > 0)
-      print_stack_warning(escape_control_characters(fmt::format(
-          "the container {} loses the network of {}: \"panal doctor\" then shows how to repair it", user.name,
-          user.owner_name)));
-}
-
 void add_fields_at_home(const client::ProjectApi& api, const std::string& from, const std::string& to,
                         compose::Plan& plan) {
   if (std::ranges::count(plan, "container", &compose::PlannedChange::kind) == 0) return;
   std::vector<compose::Project> projects;
   for (const std::string& revision : {from, to}) {
     const auto content = read_release_content(api, revision);
-    if (!content || content->containers) return;
+    if (!content || content->containers || content->is_captured) return;
     if (auto project = compose::load_recorded_project(content->inputs))
       projects.push_back(std::move(*project));
   }
@@ -147,7 +118,7 @@ void add_fields_at_home(const client::ProjectApi& api, const std::string& from, 
         change.action != compose::PlannedChange::Action::kUpdate)
       continue;
     const std::string service = change.name.substr(projects[0].name.size() + 1);
-    for (compose::FieldChange& field : compose::diff_compose_services(*projects[0].find_service(service),
+    for (compose::FieldChange& field : project::diff_compose_services(*projects[0].find_service(service),
                                                                       *projects[1].find_service(service)))
       if (field.field != "image") change.fields.push_back(std::move(field));
     if (change.fields.empty()) change.fields.push_back({.field = "what it mounts or joins"});

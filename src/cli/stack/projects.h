@@ -1,6 +1,7 @@
 // What the commands of `panal stack` do for a project that has containers at its home.
 #pragma once
 #include "cli/command/session.h"
+#include "cli/compose/operations/context.h"
 #include "cli/compose/swarm/plan.h"
 #include "client/projects.h"
 
@@ -8,18 +9,10 @@ namespace panal::cli {
 
 Result<int> print_stack_source(Session& session);
 // Removes the containers at home, and then the swarm's objects. Returns false if there was nothing to remove.
-Result<bool> remove_project(const client::Client& client, const std::string& stack);
+Result<bool> remove_project(const compose::Context& ctx, const std::string& stack);
 
 // Says where the services are that a list of swarm services lacks. Returns false if there are none.
 bool print_home_hint(const Session& session);
-// A container of another project that shares the network of one of the stack's containers.
-struct NetworkUser {
-  std::string name, owner_name;
-  std::string owner_service;  // As a plan names it.
-};
-// The result is empty if the home's containers cannot be listed.
-std::vector<NetworkUser> list_network_users(const client::Client& client, const std::string& stack);
-void warn_about_network_users(const std::vector<NetworkUser>& users, const compose::Plan& plan);
 // Adds the fields that differ to the plan's containers, if the user may read both releases.
 void add_fields_at_home(const client::ProjectApi& api, const std::string& from, const std::string& to,
                         compose::Plan& plan);

@@ -6,6 +6,8 @@
 #include "cli/compose/swarm/interrupts.h"
 #include "cli/compose/swarm/outcome.h"
 #include "cli/compose/swarm/rollback.h"
+#include "cli/deploy/home_session.h"
+#include "cli/deploy/report.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/stack/projects.h"
@@ -111,21 +113,44 @@ Result<int> diff_stack(Session& session) {
 
 // ---- stack rollback
 
-static void print_rollback(const std::string& stack, const std::vector<NetworkUser>& network_users,
+// The home's own plan says more than the swarm knows about its containers.
+static void print_rollback(const std::string& stack, const std::optional<project::Preparation>& at_home,
                            std::string_view verb, const client::StackApi::Rollback& rollback) {
-  const compose::Plan plan = compose::read_rollback(rollback);
-  if (plan.empty()) {
-    print_escaped_line(fmt::format("The stack {} already equals revision {}.", stack, rollback.revision));
-  } else {
-    print_escaped_line(fmt::format("The stack {} {} to revision {}:", stack, verb, rollback.revision));
-    print_plan(plan);
-    print_escaped_line(
-        "A rollback runs no job or one-time command, and does not touch volume data, which keeps what the "
-        "later revisions have written.");
-    std::fflush(stdout);
-    for (const std::string& warning : rollback.warnings)
-      print_stack_warning(escape_control_characters(warning));
-    warn_about_network_users(network_users, plan);
+  compose::Plan plan = compose::read_rollback(rollback);
+  std::erase_if(plan,
+                [&](const compose::PlannedChange& change) { return at_home && change.kind == "container"; });
+  std::vector<std::string> lines = at_home ? deploy::format_home_plan(*at_home) : std::vector<std::string>();
+  std::ranges::move(compose::format_plan(plan), std::back_inserter(lines));
+  const std::string subject = (at_home ? "The project " : "The stack ") + stack;
+  if (plan.empty() && lines.empty())
+    return print_escaped_line(fmt::format("{} already equals revision {}.", subject, rollback.revision));
+  print_escaped_line(fmt::format("{} {} to revision {}:", subject, verb, rollback.revision));
+  std::ranges::for_each(lines, print_escaped_line);
+  print_escaped_line(
+      "A rollback runs no job or one-time command, and does not touch volume data, which keeps what the "
+      "later revisions have written.");
+  std::fflush(stdout);
+  for (const auto& warnings : {rollback.warnings, at_home ? at_home->warnings : std::vector<std::string>()})
+    for (const std::string& warning : warnings) print_stack_warning(escape_control_characters(warning));
+}
+
+// Returns the plan at home, once a person has agreed to it.
+static Result<std::optional<project::Preparation>> agree_on_rollback(
+    Session& session, const client::StackApi::Rollback& preview) {
+  const std::string& stack = session.args.positional[0];
+  const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
+  const bool is_dry_run = session.args.get_bool("dry-run");
+  for (project::Consent consent{session.args.get_bool("yes"), session.args.get_bool("abandon-data")};;) {
+    TRY(auto plan, deploy::prepare_rollback(ctx, stack, preview.revision, consent, is_dry_run));
+    if (!plan) return plan;
+    for (const project::Consequence& consequence : plan->consequences)
+      if ((is_dry_run || consent.covers(consequence)) &&
+          std::ranges::count(consent.accepted, consequence.text) == 0)
+        plan->warnings.push_back(consequence.text);
+    if (plan->questions.empty() || is_dry_run) return plan;
+    print_rollback(stack, plan, "would return", preview);
+    TRYV(deploy::ask_at_terminal(deploy::list_questions(*plan)));
+    consent.accepted.insert(consent.accepted.end(), plan->questions.begin(), plan->questions.end());
   }
 }
 
@@ -134,18 +159,21 @@ Result<int> roll_back_stack(Session& session) {
   const std::string& stack = args.positional[0];
   const std::string revision = args.positional.size() > 1 ? args.positional[1] : "";
   TRY(compose::DeployOptions options, stack_wait_options(args));
-  // The rollback begins to replace containers as soon as it is accepted.
-  const std::vector<NetworkUser> network_users = list_network_users(session.client, stack);
-  if (args.get_bool("dry-run")) {
-    TRY(const auto rollback,
+  const auto info = client::ProjectApi(session.client, stack).inspect();
+  std::optional<project::Preparation> at_home;
+  if (args.get_bool("dry-run") || (info && info->home)) {
+    TRY(const auto preview,
         client::StackApi(session.client, stack).roll_back({revision}, client::StackApi::Mode::kDryRun));
-    print_rollback(stack, network_users, "would return", rollback);
-    return 0;
+    TRY(at_home, agree_on_rollback(session, preview));
+    if (args.get_bool("dry-run")) {
+      print_rollback(stack, at_home, "would return", preview);
+      return 0;
+    }
   }
   if (!args.get_bool("detach")) options.wait = compose::WaitMode::kStack;
   return compose::run_interruptibly(stack, options, [&](const compose::DeployOptions& interruptible) {
     return compose::roll_back_stack(session.client, stack, revision, interruptible,
-                                    std::bind_front(print_rollback, stack, network_users, "returns"));
+                                    std::bind_front(print_rollback, stack, at_home, "returns"));
   });
 }
 

@@ -26,9 +26,8 @@ struct ProjectContainer {
   WallTime created = {};                      // in whole seconds
   std::vector<std::string> networks = {};
   std::map<std::string, std::string> mounts =
-      {};                            // the name of the volume, or else the source, by mount path
-  std::string mounted_images = {};   // see mounted_images_label(); empty if it has no such label
-  std::string actual_image_id = {};  // An updater may have replaced the image, and kept the label.
+      {};                           // the name of the volume, or else the source, by mount path
+  std::string mounted_images = {};  // see mounted_images_label(); empty if it has no such label
 
   bool is_running() const { return state == "running"; }
   // Whether the container must be stopped before it can be removed.

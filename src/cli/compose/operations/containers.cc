@@ -33,8 +33,7 @@ ProjectContainer to_project_container(const client::ContainerSummary& summary) {
                        .dependencies = parse_depends_on_label(value_of(label::kDependsOn)),
                        .created = summary.created,
                        .networks = summary.networks,
-                       .mounted_images = value_of(label::kMountedImages),
-                       .actual_image_id = summary.image_id};
+                       .mounted_images = value_of(label::kMountedImages)};
   for (const client::ContainerMount& mount : summary.mounts)
     out.mounts[clean_absolute_path(mount.destination)] = mount.name.empty() ? mount.source : mount.name;
   for (const std::string& name : summary.names)

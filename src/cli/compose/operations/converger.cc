@@ -50,8 +50,7 @@ static Result<> check_has_no_swarm_services(const Context& ctx, const Project& p
 
 Result<> Converger::create_resources() {
   TRYV(refresh_selection());
-  if (!options_.is_deployment && !options_.is_one_off)
-    TRYV(check_has_no_swarm_services(ctx_, project_, selection_.containers));
+  if (!options_.is_one_off) TRYV(check_has_no_swarm_services(ctx_, project_, selection_.containers));
   for (const auto& [name, count] : options_.scale)
     if (!project_.find_service(name)) return fail(Code::kNotFound, "no such service: " + name);
   const std::vector<std::string> names = selection_.service_names();
@@ -64,39 +63,10 @@ Result<> Converger::create_resources() {
   return converge_all();
 }
 
-Result<std::map<std::string, ContainerChanges>> Converger::preview() {
-  TRYV(refresh_selection());
-  TRY(images_, ensure_images(ctx_, project_, selection_.service_names(), options_.images));
-  std::set<std::string> outdated_networks;
-  for (const YamlEntry& network : project_.section("networks").entries) {
-    if (!selection_.networks.contains(network.key)) continue;
-    TRY(const InspectedNetwork inspected, inspect_network(ctx_, project_, network));
-    network_names_[network.key] = inspected.name;
-    if (inspected.is_outdated) outdated_networks.insert(network.key);
-  }
-
-  std::map<std::string, ContainerChanges> changes;
-  for (const std::string& name : selection_.service_names()) {
-    const YamlNode& service = service_node(name);
-    const bool is_forced =
-        std::ranges::any_of(
-            field_or_empty(service, "networks").entries,
-            [&](const YamlEntry& network) { return outdated_networks.contains(network.key); }) ||
-        std::ranges::any_of(namespace_owners(service),
-                            [&](const std::string& owner) { return !changes[owner].recreate.empty(); });
-    changes[name] = plan_container_changes(
-        containers_[name],
-        desired_state(name, is_forced ? RecreatePolicy::kAlways : RecreatePolicy::kIfChanged));
-  }
-  return changes;
-}
-
 // Lists the project's containers, and fills `selection_`, `containers_` and `container_refs_`.
 Result<> Converger::refresh_selection() {
   ActualState actual;
   TRY(actual.containers, list_project_containers(ctx_, project_.name));
-  for (ProjectContainer& container : actual.containers)
-    if (options_.images.pinned.contains(container.service)) container.image_id = container.actual_image_id;
   const SelectionRequest request{.kind = options_.is_one_off ? SelectionKind::kRun : SelectionKind::kConverge,
                                  .services = options_.services,
                                  .follows_dependencies = options_.include_dependencies,
@@ -211,7 +181,7 @@ Result<> Converger::converge_all() {
            " has lost a shared namespace, and was not recreated because an env file could not be read");
       continue;
     }
-    TRY(auto images, ensure_images(ctx_, project_, {service.name}, {.pinned = options_.images.pinned}));
+    TRY(auto images, ensure_images(ctx_, project_, {service.name}, {}));
     images_.merge(images);
     TRYV(ensure_other_volumes(service_node(service.name)));
     options_.scale.emplace(service.name, static_cast<int>(containers_[service.name].size()));
@@ -384,7 +354,6 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
     }
   }
   TRY(JsonObject body, make_container_request(project_, service, params, container_refs_));
-  if (options_.images.pinned.contains(name)) body[kImageIdKey] = params.image_id;
   const std::string initial_name =
       replaced ? replaced->id.substr(0, kReplacedIdLength) + "_" + params.name : params.name;
   ctx_.report("Container", params.name, replaced ? "Recreate" : "Creating");

@@ -12,8 +12,6 @@ namespace panal::compose {
 
 // A replacement is named "ID_NAME" until the old container is gone, with this many digits of that one's ID.
 constexpr size_t kReplacedIdLength = 12;
-// With this key in its request, a container gets that image whatever the tag names. Only Panal knows it.
-constexpr const char* kImageIdKey = "PanalImageID";
 
 struct UpOptions {
   std::vector<std::string> services = {};  // empty selects all
@@ -28,7 +26,6 @@ struct UpOptions {
   std::map<std::string, int> scale = {};
   client::StopOptions stop = {};
   ImageOptions images = {};
-  bool is_deployment = false;    // Otherwise, it refuses a project of `panal deploy` that has swarm services.
   bool start_containers = true;  // the caller will call start()
   int wait_timeout_seconds = 0;  // 0 is unlimited
 };
@@ -42,9 +39,6 @@ class Converger {
   // Creates or updates images, networks, volumes and containers. It starts nothing, but it stops and removes
   // surplus and outdated containers, and orphans if `remove_orphans` is set.
   Result<> create_resources();
-  // Returns what create_resources() would do to the containers of each selected service. All images must be
-  // pinned.
-  Result<std::map<std::string, ContainerChanges>> preview();
   // Creates a container for `compose run` from an edited copy of the service, and returns its ID. `params`
   // must have the service and the slug.
   Result<std::string> create_one_off(const YamlNode& definition, ContainerParams params);

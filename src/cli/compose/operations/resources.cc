@@ -102,30 +102,20 @@ bool should_recreate_volume(const Project& project, const client::VolumeSummary&
 
 }  // namespace
 
-Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project,
-                                         const YamlEntry& network) {
-  const std::string name = network.value.text_of("name");
-  const auto existing = ctx.client.networks().inspect(name);
-  if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
-  InspectedNetwork out{.name = existing ? existing->name : name, .exists = existing.has_value()};
-  if (existing && !is_enabled(network.value, "external")) {
-    TRY(out.is_outdated, is_network_outdated(project, network, *existing));
-  }
-  return out;
-}
-
 Result<EnsuredNetwork> ensure_network(const Context& ctx, const Project& project, const YamlEntry& network,
                                       const ReplaceOptions& options) {
   const std::string name = network.value.text_of("name");
-  TRY(const InspectedNetwork existing, inspect_network(ctx, project, network));
-  EnsuredNetwork out{.name = existing.name};
+  const auto existing = ctx.client.networks().inspect(name);
+  if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
+  EnsuredNetwork out{.name = existing ? existing->name : name};
   if (is_enabled(network.value, "external")) {
     // On a worker, a missing network may be an overlay network that the node has not received yet.
-    if (existing.exists || is_swarm_worker(ctx)) return out;
+    if (existing || is_swarm_worker(ctx)) return out;
     return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
   }
-  if (existing.exists) {
-    if (!existing.is_outdated) return out;
+  if (existing) {
+    TRY(const bool is_outdated, is_network_outdated(project, network, *existing));
+    if (!is_outdated) return out;
     TRY(out.disconnected, remove_network(ctx, project, name, options));
   }
   ctx.report("Network", name, "Creating");

@@ -16,14 +16,6 @@ struct ReplaceOptions {
   bool deletes_data = false;  // Otherwise, a volume whose definition has changed is kept, with a warning.
 };
 
-struct InspectedNetwork {
-  std::string name;  // as the daemon reports it, if it exists
-  bool exists = false, is_outdated = false;
-};
-// Fails if another part of the file, or a stack, has created a network of that name.
-Result<InspectedNetwork> inspect_network(const Context& ctx, const Project& project,
-                                         const YamlEntry& network);
-
 struct EnsuredNetwork {
   std::string name;  // as the daemon reports it
   // The services whose containers a replacement has disconnected. The caller must recreate them, since their

@@ -1,0 +1,279 @@
+#include "project/home/order.h"
+
+#include <algorithm>
+
+#include "project/home/proposal.h"
+#include "project/home/steps.h"
+#include "project/state/capture.h"
+
+namespace panal::project {
+
+namespace {
+
+bool is_listed(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::count(names, name) > 0;
+}
+
+// The orders differ only in their goal:
+//
+//   The order                     Its release                          Its directory
+//   ----------------------------  -----------------------------------  -------------------------
+//   deploys                       the new one                          that of the release
+//   undoes a deployment           what the node had when that began    as it was then
+//   rolls back, restores or       an earlier one, or the one that the  that from which the
+//   returns to the newer release  undo has replaced                    containers have last run
+class OrderRunner {
+ public:
+  OrderRunner(const Machine& machine, const Order& order)
+      : machine_(machine), order_(order), store_(machine, order.project) {}
+
+  Result<> run() {
+    TRY(const Fd lock, store_.lock());
+    TRY(Ledger ledger, store_.read_ledger());
+    if (!ledger.pending.empty()) {
+      TRY(const Fd files_lock, store_.lock_files(ledger.root));
+      TRYV(finish_writes(machine_, store_, ledger));
+    }
+    is_first_ = ledger.deployment != order_.deployment;
+    if (is_first_) {
+      TRY(intent_, store_.read_intent(order_.action, order_.release));
+    }
+    TRY(const HomeRelease last, store_.read_last_release());
+    TRY(home_, survey_home(machine_, store_, intent_ ? intent_->previous : last));
+    goal_.obsolete = order_.obsolete;
+    if (order_.action == HomeAction::kPrune) return prune();
+
+    TRYV(choose_goal());
+    TRYV(plan_and_write_files(last));
+    const Result<> converged = converge();
+    if (is_first_ && order_.action == HomeAction::kDeploy) collect();
+    return converged;
+  }
+
+ private:
+  Result<> choose_goal() {
+    goal_.intent = intent_.value_or(Intent());
+    goal_.stopped = list_stopped_services(order_.release);
+    if (order_.action == HomeAction::kRestore) {
+      TRY(snapshot_, store_.read_snapshot());
+      is_undo_ = snapshot_.deployment == order_.deployment;
+    }
+    if (is_undo_) return choose_undo();
+    if (order_.action == HomeAction::kReturn || !is_first_)
+      goal_.file_users = order_.action == HomeAction::kReturn ? order_.services : std::vector<std::string>();
+    // Only a restore comes without a preparation.
+    goal_.restores_files = order_.action == HomeAction::kRestore && !intent_;
+
+    TRY(Release release, read_release(order_.release));
+    Result<Manifest> files = store_.read_manifest(release.manifest);
+    is_manifest_lost_ = !files && files.error().code == Code::kNotFound && goal_.restores_files;
+    if (!is_manifest_lost_) {
+      TRY(release.files, std::move(files));
+    }
+    goal_.keeps_other_files = is_manifest_lost_;
+    const std::string directory = order_.action == HomeAction::kDeploy ? release.directory : home_.directory;
+    goal_.release = relocate(std::move(release), directory, home_.list_mounted_paths());
+    return {};
+  }
+
+  Result<> choose_undo() {
+    goal_.release = snapshot_.release;
+    TRY(goal_.release.files, store_.read_manifest(goal_.release.manifest));
+    goal_.keeps_other_files = true;
+    goal_.intent.tags = snapshot_.tags;
+    goal_.stopped = snapshot_.stopped;
+    for (const std::string& service : order_.services)
+      if (!goal_.release.find(service)) goal_.obsolete.push_back(service);
+    return {};
+  }
+
+  // Nothing is stopped for a release that cannot start, or whose plan has a consequence that nobody has seen.
+  Result<> check_plan() const {
+    for (const ResolvedService& service : goal_.release.services) {
+      if (!is_first_ && !is_listed(order_.services, service.name)) continue;
+      TRY(const std::string id, machine_.engine.find_image_id(service.image_id));
+      const HomeService* named = order_.release.find(service.name);
+      if (id.empty())
+        return fail(Code::kNotFound, "the node no longer has the image " +
+                                         (named ? named->image : service.image_id) + " of service " +
+                                         service.name);
+    }
+    if (!is_first_) return {};
+    if (!plan_.obstacles.empty()) return fail(plan_.obstacles.front());
+    const auto replaces = [](const auto& entry) { return !entry.second.recreate.empty(); };
+    if (is_manifest_lost_ && std::ranges::any_of(plan_.services, replaces))
+      return fail(Code::kNotFound, "the node no longer has the files of that revision");
+    for (const Consequence& consequence : plan_.consequences)
+      if (std::ranges::count(goal_.intent.accepted, consequence) == 0 &&
+          (!goal_.restores_files || consequence.abandons_data()))
+        return fail(Code::kConflict,
+                    "nobody has agreed to this, so run the command again: " + consequence.text);
+    return {};
+  }
+
+  Result<> take_snapshot(const HomeRelease& last) {
+    std::set<std::string> names;
+    snapshot_ = {.deployment = order_.deployment, .last = last};
+    for (const auto& [service, containers] : home_.containers) {
+      if (!goal_.release.find(service) && !is_listed(goal_.obsolete, service)) continue;
+      names.insert(service);
+      const auto is_stopped = [this](const Container& container) {
+        return is_listed(order_.stopped, container.id);
+      };
+      if (std::ranges::all_of(containers, is_stopped)) snapshot_.stopped.push_back(service);
+    }
+    TRY(snapshot_.release,
+        capture_release(machine_, home_, names, home_.previous.value_or(goal_.release), goal_.release));
+    for (const auto& [reference, id] : plan_.tags) {
+      TRY(snapshot_.tags[reference], machine_.engine.find_image_id(reference));
+    }
+    TRY(snapshot_.last_runs, store_.read_last_runs());
+    snapshot_.records = relocate(home_.ledger, snapshot_.release.directory).files;
+
+    std::vector<std::string> changed;
+    bool is_new = names.empty() && snapshot_.records.empty();
+    for (const auto& [path, step] : plan_.files)
+      if (step.is_change() && !goal_.intent.seeds.contains(path)) {
+        changed.push_back(path);
+        is_new &= step.before.empty();
+      }
+    // The files of a first deployment stay, because they may have the passwords of the data that it has made.
+    if (is_new) snapshot_.records = plan_.ledger.files;
+    TRY(snapshot_.release.manifest,
+        store_files(machine_, store_, is_new ? Manifest() : observe_files(machine_.disk, changed)));
+    return store_.write_snapshot(snapshot_);
+  }
+
+  Result<> plan_and_write_files(const HomeRelease& last) {
+    TRY(const Fd files_lock, store_.lock_files(goal_.release.root));
+    TRY(plan_, make_plan(machine_, store_, home_, goal_));
+    const bool has_snapshot = store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment;
+    if (order_.action == HomeAction::kDeploy && !has_snapshot) TRYV(take_snapshot(last));
+    TRYV(check_plan());
+    TRYV(prepare_writes(machine_, store_, goal_.release, plan_));
+
+    ledger_ = plan_.ledger;
+    if (is_first_) ledger_.begun = machine_.now().time_since_epoch().count();
+    ledger_.deployment = order_.deployment;
+    if (is_undo_) ledger_.files = snapshot_.records;
+    // Without its manifest, it is unknown which of the restored files are the release's.
+    if (is_manifest_lost_)
+      std::erase_if(ledger_.files, [this](const auto& entry) {
+        return machine_.disk.read_version(entry.first) != entry.second.version;
+      });
+    for (const auto& [reference, id] : intent_.value_or(Intent()).tags) ledger_.images[id] = reference;
+    // Someone else has stopped a guest of an earlier deployment.
+    std::erase_if(ledger_.guests, [this](const Guest& guest) {
+      return is_first_ && !bool_at(machine_.engine.inspect(Resource::kContainer, guest.id).value_or(nullptr),
+                                   {"State", "Running"});
+    });
+    for (const Guest& guest : plan_.guests)
+      if (std::ranges::count(ledger_.guests, guest.id, &Guest::id) == 0) ledger_.guests.push_back(guest);
+    const HomeRelease& applied = is_undo_ ? snapshot_.last : order_.release;
+    if (order_.action != HomeAction::kReturn && !applied.content.empty())
+      TRYV(store_.write_last_release(applied));
+    for (const auto& [reference, id] : plan_.tags) TRYV(machine_.engine.tag(id, reference));
+    TRYV(store_.write_ledger(ledger_));
+    if (intent_) TRYV(store_.remove_intent(order_.action, order_.release));
+    return finish_writes(machine_, store_, ledger_);
+  }
+
+  // The leader repeats an order that a restart of the daemon has interrupted.
+  bool has_finished(const std::string& service) const {
+    const HomeService* declared = order_.release.find(service);
+    const auto has_succeeded = [this](const Container* container) {
+      return container->state == "exited" && int_at(container->inspected, {"State", "ExitCode"}) == 0 &&
+             container->started.time_since_epoch().count() >= ledger_.begun;
+    };
+    const ServiceStep& step = plan_.services.at(service);
+    return order_.action == HomeAction::kDeploy && declared && declared->must_complete &&
+           !step.makes_containers() && std::ranges::all_of(step.keep, has_succeeded);
+  }
+
+  std::vector<std::string> select_started(std::vector<std::string> services) const {
+    std::erase_if(services, [this](const std::string& name) {
+      const ResolvedService* service = goal_.release.find(name);
+      return !service || service->replicas == 0 || is_listed(order_.withheld, name) ||
+             is_listed(goal_.stopped, name) || has_finished(name);
+    });
+    return services;
+  }
+
+  Result<> converge() {
+    ContainerSteps steps(machine_, order_.project, home_, goal_, plan_);
+    TRYV(order_.action == HomeAction::kDeploy ? steps.set_obsolete_aside() : steps.remove_obsolete());
+    TRYV(steps.converge(order_.services));
+    for (const std::string& service : order_.services)
+      if (plan_.services.contains(service)) ledger_.inputs[service] = plan_.services.at(service).inputs;
+    TRYV(store_.write_ledger(ledger_));
+    if (is_undo_) TRYV(store_.write_last_runs(snapshot_.last_runs));
+    if (order_.release.content.empty()) TRYV(remove_networks());
+
+    Result<> result = steps.start(select_started(order_.services));
+    std::vector<std::string> resumed = select_started(order_.resumed);
+    std::erase_if(resumed, [this](const std::string& name) { return !home_.containers.contains(name); });
+    if (result) result = steps.start(resumed);
+    const Result<> rejoined = steps.rejoin(ledger_.guests);
+    TRYV(store_.write_ledger(ledger_));
+    return result ? rejoined : result;
+  }
+
+  // What stays by a failure goes after the next deployment.
+  void collect() {
+    if (!intent_) return;
+    intent_->manifests.push_back(snapshot_.release.manifest);
+    store_.collect(intent_->manifests);
+    std::vector<std::string> ids;
+    std::erase_if(ledger_.images, [&](const auto& entry) {
+      const Result<Json> image = machine_.engine.inspect(Resource::kImage, entry.first);
+      const std::vector<std::string> tags = strings_at(image.value_or(nullptr), {"RepoTags"});
+      // An image that someone has given a name of their own is theirs.
+      const bool is_own =
+          tags.empty() || (tags.size() == 1 && machine_.engine.find_image_id(entry.second) == entry.first);
+      if (image && is_own) ids.push_back(entry.first);
+      return image && (image->is_null() || !is_own);
+    });
+    if (!ids.empty()) (void)machine_.engine.release_images(ids);
+    (void)store_.write_ledger(ledger_);
+  }
+
+  // As with `compose down`, a network stays while another container uses it.
+  Result<> remove_networks() const {
+    TRY(const std::vector<std::string> networks, machine_.engine.list_networks(order_.project));
+    for (const std::string& name : networks) (void)machine_.engine.remove(Resource::kNetwork, name);
+    return {};
+  }
+
+  // An order without a release removes the project, with the services of its files that no release has had.
+  Result<> prune() {
+    const bool is_removal = order_.release.content.empty();
+    for (const auto& [service, containers] : home_.containers)
+      if (is_removal && containers.front().compose_files == home_.compose_files)
+        goal_.obsolete.push_back(service);
+    if (is_removal && home_.previous) goal_.release = *home_.previous;
+    TRYV(ContainerSteps(machine_, order_.project, home_, goal_, plan_).remove_obsolete());
+    if (!is_removal) return {};
+    TRYV(remove_networks());
+    TRY(const HomeState left, survey_home(machine_, store_, {}));
+    return store_.clear(/*has_data=*/left.previous || !left.last_runs.empty());
+  }
+
+  const Machine& machine_;
+  const Order& order_;
+  const Store store_;
+  bool is_first_ = false, is_undo_ = false, is_manifest_lost_ = false;
+  std::optional<Intent> intent_;
+  Snapshot snapshot_;
+  HomeState home_;
+  Goal goal_;
+  Plan plan_;
+  Ledger ledger_;
+};
+
+}  // namespace
+
+Result<> carry_out_order(const Machine& machine, const Order& order) {
+  return OrderRunner(machine, order).run();
+}
+
+}  // namespace panal::project

@@ -1,0 +1,254 @@
+// What a sender asks of a project's home, and the response. The two may run different releases, so the JSON
+// keys are frozen.
+#pragma once
+#include "compose/deploy/placement.h"
+#include "model/enum_names.h"
+#include "model/home_json.h"
+#include "model/project_jobs.h"
+#include "project/model/services.h"
+
+namespace panal::project {
+
+constexpr size_t kMaxSentFiles = 100'000, kMaxSentBytes = 128 << 20;
+
+// The files of a source that is not the project's directory, by their paths below its root.
+struct Tree {
+  bool is_git = false;            // Git has selected the files, so none of them is the sender's own data.
+  std::string repository = {};    // its name
+  std::string subdirectory = {};  // of the project
+  ReleaseOrigin origin = {};
+  std::map<std::string, std::string> versions = {};
+  std::map<std::string, std::string> contents =
+      {};                                       // of links, and of small files that the home has asked for
+  std::vector<std::string> private_files = {};  // Not everyone can read them.
+  std::vector<std::string> large_files = {};    // They are too large for a config.
+  // Set if the tree has only changes to the directory: the version from which each has started.
+  std::optional<std::map<std::string, std::string>> bases = {};
+};
+
+// Files, flags and variables. A terminal, Git and the browser differ only in how they make one.
+struct Source {
+  std::string directory = {}, directory_id = {};  // of the sender; see Disk::identify()
+  std::string working_dir = {};                   // It and the other paths are relative to that directory.
+  std::vector<std::string> files = {}, env_files = {}, profiles = {};
+  bool has_name = false;                      // A flag has named the project.
+  std::optional<Variables> environment = {};  // only from a sender that may be at home
+  Variables default_environment = {}, set_variables = {};
+  std::vector<std::string> removed_variables = {};
+  std::string home = {};              // the home directory of the person
+  std::string commit = {};            // of the sender's checkout, if it has one
+  bool lacks_current_commit = false;  // That is no descendant of the current release's.
+  std::optional<Tree> tree = {};
+  std::optional<ProjectEdit> edit = {};  // The home turns it into the other members.
+};
+
+enum class ConsequenceKind {
+  kAbandonsData,  // It needs a person's answer, or a flag of its own.
+  kChangesData,   // A service gets an older copy of its data, or none because that was deleted.
+  kOverwritesEdit,
+  kWithholdsChange,
+  kExposesFile,
+  kDropsInput,
+  kOlderCopy,
+  kNewDirectory,
+  kLosesNetwork,
+  kOther,
+};
+inline constexpr auto kConsequenceNames = std::to_array<std::string_view>(
+    {"abandons-data", "changes-data", "overwrites-edit", "withholds-change", "exposes-file", "drops-input",
+     "older-copy", "new-directory", "loses-network", "other"});
+inline std::string_view name_of(ConsequenceKind kind) { return kConsequenceNames[static_cast<size_t>(kind)]; }
+inline bool from_name(std::string_view name, ConsequenceKind& kind) {
+  if (!find_enum(kConsequenceNames, name, kind)) kind = ConsequenceKind::kOther;
+  return true;
+}
+
+struct Consequence {
+  ConsequenceKind kind = ConsequenceKind::kOther;
+  std::string object = {};
+  std::string text = {};  // a statement, to which a person responds with yes or no
+
+  bool abandons_data() const { return kind == ConsequenceKind::kAbandonsData; }
+  bool operator==(const Consequence& other) const { return kind == other.kind && object == other.object; }
+};
+
+struct Consent {
+  bool accepts_printed = false;  // --yes
+  bool abandons_data = false;    // --abandon-data
+  bool may_write = false;        // A person has asked that deployments write into the project's directory.
+  std::vector<std::string> accepted = {};  // the statements that a person has agreed to
+
+  bool covers(const Consequence& consequence) const {
+    return (consequence.abandons_data() ? abandons_data : accepts_printed) ||
+           std::ranges::count(accepted, consequence.text) > 0;
+  }
+};
+
+struct PrepareRequest {
+  std::string project = {};
+  Source source = {};
+  std::optional<HomeRelease> target = {};  // For a rollback, it takes the place of the source.
+  std::string directory = {};              // --directory
+  bool is_dry_run = false, pulls = false;
+  Consent consent = {};
+  std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
+
+  // These come from the swarm.
+  bool serves_traefik_labels = false;
+  HomeRelease current = {};
+  bool is_move = false;  // The current release is at another home.
+  std::vector<std::string> current_containers = {}, kept_origins = {};
+};
+
+enum class ContainerAction { kCreate, kRecreate, kScale, kStart, kRestart, kConnect, kRemove, kOther };
+inline constexpr auto kContainerActionNames = std::to_array<std::string_view>(
+    {"create", "recreate", "scale", "start", "restart", "connect", "remove", "change"});
+inline std::string_view name_of(ContainerAction action) {
+  return kContainerActionNames[static_cast<size_t>(action)];
+}
+inline bool from_name(std::string_view name, ContainerAction& action) {
+  if (!find_enum(kContainerActionNames, name, action)) action = ContainerAction::kOther;
+  return true;
+}
+
+struct ContainerChange {
+  ContainerAction action = ContainerAction::kOther;
+  std::string service = {};
+  std::string image = {};  // of a new service
+  std::vector<compose::FieldChange> fields = {};
+};
+
+struct Preparation {
+  // If one of these is set, the sender has to repeat its request.
+  bool needs_upload = false, needs_credentials = false;
+  std::vector<std::string> needed_files = {};
+  std::vector<std::string> questions = {};  // the consequences that the consent does not cover
+
+  std::vector<std::string> missing_variables = {};
+  std::string directory = {};
+  HomeRelease release = {};
+  std::optional<HomeRelease> present = {};  // what runs, if no revision describes that
+  compose::ProjectPlaces places = {};
+  std::map<std::string, std::string> swarm_files = {};   // the content of secrets and configs, in base64
+  std::map<std::string, std::string> built_images = {};  // the IDs, by swarm service
+  std::vector<std::string> missing_networks = {};        // external ones, which the swarm may have
+
+  // The plan.
+  std::vector<ContainerChange> changes = {};
+  std::vector<std::string> file_changes = {};
+  std::vector<std::string> guests = {};  // the containers outside the project that restart with it
+  std::vector<Consequence> consequences = {};
+  std::vector<std::string> warnings = {};
+  bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
+};
+
+// Asks for the project's source or the state of its images, or starts or stops its containers.
+struct OperationRequest {
+  ProjectAction action = ProjectAction::kSource;
+  std::string project = {};
+  HomeRelease current = {};  // empty for a project that Compose runs
+};
+
+template <class A>
+void fields(A& a, OperationRequest& request) {
+  a("Action", request.action);
+  a("Project", request.project);
+  a("Current", request.current);
+}
+template <class A>
+void fields(A& a, Tree& tree) {
+  a("Git", tree.is_git);
+  a("Repository", tree.repository);
+  a("Subdirectory", tree.subdirectory);
+  a("Origin", tree.origin);
+  a("Versions", tree.versions);
+  a("Contents", tree.contents);
+  a.opt("PrivateFiles", tree.private_files);
+  a.opt("LargeFiles", tree.large_files);
+}
+template <class A>
+void fields(A& a, Source& source) {
+  a("Directory", source.directory);
+  a("DirectoryID", source.directory_id);
+  a("WorkingDir", source.working_dir);
+  a("Files", source.files);
+  a("EnvFiles", source.env_files);
+  a("Profiles", source.profiles);
+  a("Named", source.has_name);
+  a("Environment", source.environment);
+  a("DefaultEnvironment", source.default_environment);
+  a("SetVariables", source.set_variables);
+  a("RemovedVariables", source.removed_variables);
+  a("Home", source.home);
+  a("Commit", source.commit);
+  a("LacksCurrentCommit", source.lacks_current_commit);
+  a("Upload", source.tree);
+  a("Edit", source.edit);
+}
+template <class A>
+void fields(A& a, PrepareRequest& request) {
+  a("Project", request.project);
+  fields(a, request.source);
+  a("Target", request.target);
+  a("ChosenDirectory", request.directory);
+  a("DryRun", request.is_dry_run);
+  a("Pull", request.pulls);
+  a("AcceptAll", request.consent.accepts_printed);
+  a("AbandonData", request.consent.abandons_data);
+  a("MayWrite", request.consent.may_write);
+  a("Accepted", request.consent.accepted);
+  a("Credentials", request.credentials);
+  a("TraefikLabels", request.serves_traefik_labels);
+  a("Current", request.current);
+  a("Move", request.is_move);
+  a("CurrentContainers", request.current_containers);
+  a("KeptOrigins", request.kept_origins);
+}
+template <class A>
+void fields(A& a, Consequence& consequence) {
+  a("Kind", consequence.kind);
+  a("Object", consequence.object);
+  a("Text", consequence.text);
+}
+template <class A>
+void fields(A& a, ContainerChange& change) {
+  a("Action", change.action);
+  a("Service", change.service);
+  a("Image", change.image);
+  a("Fields", change.fields);
+}
+template <class A>
+void fields(A& a, Preparation& preparation) {
+  a("NeedsUpload", preparation.needs_upload);
+  a("NeedsCredentials", preparation.needs_credentials);
+  a("NeededFiles", preparation.needed_files);
+  a("Questions", preparation.questions);
+  a("MissingVariables", preparation.missing_variables);
+  a("Directory", preparation.directory);
+  a("Release", preparation.release);
+  a("Present", preparation.present);
+  a("Places", preparation.places);
+  a("SwarmFiles", preparation.swarm_files);
+  a("BuiltImages", preparation.built_images);
+  a("MissingNetworks", preparation.missing_networks);
+  a("Changes", preparation.changes);
+  a("FileChanges", preparation.file_changes);
+  a("Guests", preparation.guests);
+  a("Consequences", preparation.consequences);
+  a("Warnings", preparation.warnings);
+  a("Unchanged", preparation.is_unchanged);
+}
+
+}  // namespace panal::project
+
+namespace panal::compose {
+
+template <class A>
+void fields(A& a, FieldChange& change) {
+  a("Field", change.field);
+  a.opt("Before", change.before);
+  a.opt("After", change.after);
+  a.opt("Detail", change.detail);
+}
+
+}  // namespace panal::compose

@@ -1,0 +1,251 @@
+#include "project/plan/data.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "project/model/requests.h"
+#include "project/plan/inputs.h"
+
+namespace panal::project {
+
+namespace {
+
+// A directory with more entries has data, and these are enough to show how recent that is.
+constexpr size_t kMaxExaminedEntries = 2000;
+constexpr Duration kFileTimeGranularity = 2s;
+
+struct Storage {
+  enum class State { kAbsent, kEmpty, kFilled, kRemote /* a share, a plugin's or a cluster volume */ };
+  State state = State::kAbsent;
+  std::string path = {};
+
+  bool has_data() const { return state >= State::kFilled; }
+};
+
+// Where a service has had its data.
+struct Earlier {
+  Mounts mounts = {};
+  const Container* run = nullptr;  // that has used them
+  bool is_elsewhere = false;       // They are on another node, or may be.
+  std::string project = {};        // if they belong to another one
+};
+
+class DataPlanner {
+ public:
+  DataPlanner(const PlanInput& input, Plan& plan)
+      : input_(input),
+        disk_(input.machine.disk),
+        home_(input.home),
+        release_(input.goal.release),
+        plan_(plan) {
+    for (const ResolvedService& service : release_.services)
+      for (const auto& [target, mount] : list_mounts(parse_request(service.request)))
+        mounted_.insert(mount.source);
+    for (const auto& [name, data] : release_.swarm_data)
+      for (const auto& [target, mount] : data.mounts) mounted_.insert(mount.source);
+  }
+
+  Result<> run() {
+    for (const ResolvedService& service : release_.services) TRYV(check_at_home(service));
+    for (const auto& [name, data] : release_.swarm_data) TRYV(check_in_swarm(name, data));
+    return {};
+  }
+
+ private:
+  // The files that Panal has written are no data.
+  Storage examine_path(const std::string& path) const {
+    const auto& records = home_.ledger.files;
+    const auto find_data = [&](const std::string& found, const FileStatus& status) {
+      const bool is_sent = records.contains(found) && records.at(found).version == disk_.read_version(found);
+      return status.is_directory() || is_placeholder(found) || is_sent ? Disk::Walk::kEnter
+                                                                       : Disk::Walk::kStop;
+    };
+    if (!disk_.exists(path)) return {Storage::State::kAbsent, path};
+    const bool is_empty = disk_.walk(path, kMaxExaminedEntries + records.size(), find_data);
+    return {is_empty ? Storage::State::kEmpty : Storage::State::kFilled, path};
+  }
+
+  Result<Storage> examine(const Mount& mount) const {
+    if (mount.source.empty()) return Storage();
+    if (mount.is_path()) return examine_path(mount.source);
+    TRY(const Json volume, input_.machine.engine.inspect(Resource::kVolume, mount.source));
+    const Json request =
+        release_.volumes.contains(mount.source) ? parse_request(release_.volumes.at(mount.source)) : Json();
+    const Json options =
+        volume.is_null() ? object_at(request, {"DriverOpts"}) : object_at(volume, {"Options"});
+    if (const std::string device = string_at(options, {"device"}); string_at(options, {"o"}).contains("bind"))
+      return examine_path(clean_absolute_path(device));
+    const std::string driver = string_at(volume.is_null() ? request : volume, {"Driver"});
+    if (!options.get_object().empty() || (!driver.empty() && driver != "local"))
+      return Storage{Storage::State::kRemote};
+    return volume.is_null() ? Storage() : examine_path(string_at(volume, {"Mountpoint"}));
+  }
+
+  WallTime find_last_change(const std::string& path) const {
+    WallTime last;
+    disk_.walk(path, kMaxExaminedEntries, [&last](const std::string&, const FileStatus& status) {
+      if (!status.is_directory()) last = std::max(last, status.modified);
+      return Disk::Walk::kEnter;
+    });
+    return last;
+  }
+
+  // A new service may be a removed one under another name, and a new project may be another project.
+  Earlier find_earlier(const std::string& service) const {
+    const std::optional<Release>& previous = home_.previous;
+    const Container* run = home_.is_elsewhere ? nullptr : home_.find_last_run(service);
+    if (previous && previous->swarm_data.contains(service) && !home_.containers.contains(service))
+      return {.mounts = previous->swarm_data.at(service).mounts, .is_elsewhere = true};
+    if (run) return {run->sources, run};
+    if (const ResolvedService* known = previous ? previous->find(service) : nullptr)
+      return {.mounts = list_mounts(parse_request(known->request)), .is_elsewhere = home_.is_elsewhere};
+    if (home_.predecessor_runs.contains(service))
+      return {.mounts = home_.predecessor_runs.at(service).sources, .project = home_.predecessor};
+    return {};
+  }
+
+  Mounts find_mounts_of_removed_services(const Mounts& targets) const {
+    Mounts mounts;
+    for (const std::string& service : input_.goal.obsolete)
+      for (const auto& [target, mount] : find_earlier(service).mounts)
+        if (targets.contains(target) && !mounted_.contains(mount.source)) mounts[target] = mount;
+    return mounts;
+  }
+
+  void add(ConsequenceKind kind, const std::string& service, const std::string& target,
+           const std::string& cause) {
+    plan_.consequences.push_back(
+        {kind, service + ":" + target,
+         fmt::format("The service {} starts with {} at {}, because {}.", service,
+                     kind == ConsequenceKind::kAbandonsData ? "nothing" : "other data than before", target,
+                     cause)});
+  }
+
+  static std::string describe(const Mount& mount) {
+    return mount.source.empty()   ? "a new anonymous volume"
+           : mount.is_anonymous() ? "the anonymous volume " + mount.source
+                                  : mount.source;
+  }
+
+  Result<> check_at_home(const ResolvedService& service) {
+    const ServiceStep& step = plan_.services.at(service.name);
+    Json request = parse_request(service.request);
+    Earlier earlier = find_earlier(service.name);
+    if (earlier.run) inherit_volumes(request, earlier.mounts);
+    Mounts now = list_mounts(request);
+    TRY(const Json image, step.makes_containers() && !service.image_id.empty()
+                              ? input_.machine.engine.inspect(Resource::kImage, service.image_id)
+                              : Json());
+    std::vector<std::string> new_volumes;
+    for (const auto& [path, empty] : object_at(image, {"Config", "Volumes"}))
+      if (const std::string target = clean_absolute_path(path);
+          !find_at(request, {"HostConfig", "Tmpfs", target}) && now.try_emplace(target, "", true).second)
+        new_volumes.push_back(target);
+    if (earlier.mounts.empty() && !earlier.run) earlier.mounts = find_mounts_of_removed_services(now);
+
+    const bool starts = step.change && step.change->action != ContainerAction::kConnect;
+    const bool borrows_mounts = !array_at(request, {"HostConfig", "VolumesFrom"}).empty();
+    bool has_data = false;
+    for (const auto& [target, mount] : earlier.mounts) {
+      if (!starts || !may_hold_data(disk_, mount, release_.root) || (borrows_mounts && !now.contains(target)))
+        continue;
+      TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
+      has_data |= old.has_data();
+      TRYV(check_mount(service.name, earlier, target, old, now.contains(target) ? &now.at(target) : nullptr));
+    }
+    for (const std::string& target : new_volumes)
+      if (has_data && earlier.run && !earlier.mounts.contains(target) && !borrows_mounts)
+        add(ConsequenceKind::kAbandonsData, service.name, target,
+            "its new image declares a volume there, and may keep its data in that: mount a volume at that "
+            "path");
+    for (const auto& [target, mount] : now)
+      if (const FileStatus status =
+              mount.is_path() && mount.is_writable ? disk_.target_status(mount.source) : FileStatus();
+          status.is_directory())
+        plan_.ledger.inodes[mount.source] = status.inode;
+    return {};
+  }
+
+  // A directory that was emptied in its place is still the same, unlike the mount point of an absent disk.
+  bool has_vanished(const Earlier& earlier, const std::string& target, const Storage& old) const {
+    if (old.has_data() || old.path.empty() || !earlier.project.empty()) return false;
+    const auto is_sent = [this](const std::string& path) { return !release_.files.at(path).is_observed; };
+    if (old.state == Storage::State::kAbsent)
+      return std::ranges::none_of(list_below(release_.files, old.path), is_sent);
+    if (earlier.run && earlier.run->is_running()) return is_source_replaced(disk_, *earlier.run, target);
+    const auto& inodes = home_.ledger.inodes;
+    return inodes.contains(old.path) && inodes.at(old.path) != disk_.target_status(old.path).inode;
+  }
+
+  // The first row that applies decides.
+  Result<> check_mount(const std::string& service, const Earlier& earlier, const std::string& target,
+                       const Storage& old, const Mount* now) {
+    using enum ConsequenceKind;
+    const Mount& mount = earlier.mounts.at(target);
+    const bool is_same = now && now->source == mount.source;
+    const bool had_data = old.has_data() || has_vanished(earlier, target, old);
+    TRY(const Storage next, now ? examine(*now) : Storage());
+    if (!now) {
+      if (old.has_data() && !mounted_.contains(mount.source) && earlier.project.empty())
+        add(kAbandonsData, service, target, "it no longer mounts " + describe(mount));
+    } else if (next.has_data()) {
+      const bool can_compare = !is_same && old.state == Storage::State::kFilled && !next.path.empty();
+      if (can_compare && find_last_change(old.path) > find_last_change(next.path) + kFileTimeGranularity)
+        add(kChangesData, service, target,
+            fmt::format("{} is older than {}", describe(*now), describe(mount)));
+    } else if (had_data) {
+      add(kAbandonsData, service, target, explain_loss(earlier, mount, *now));
+    } else if (is_same && !mount.is_path() && old.path.empty() && earlier.run) {
+      add(kChangesData, service, target, "the volume " + mount.source + " was deleted");
+    }
+    return {};
+  }
+
+  static std::string explain_loss(const Earlier& earlier, const Mount& mount, const Mount& now) {
+    if (!earlier.project.empty())
+      return fmt::format(
+          "{0} belongs to the project {1}: if that is this project, add \"name: {1}\" to the Compose file",
+          describe(mount), earlier.project);
+    if (earlier.is_elsewhere) return "its data is on another node, and this one has none in " + describe(now);
+    if (now.source == mount.source) return mount.source + " has vanished, or its disk is not mounted";
+    return fmt::format("that mount moves from {} to {}", describe(mount), describe(now));
+  }
+
+  Result<> check_in_swarm(const std::string& service, const SwarmData& data) {
+    const Earlier earlier = find_earlier(service);
+    const auto is_pinned_here = [&] {
+      const std::vector<std::string> own = input_.machine.engine.list_own_constraints();
+      return std::ranges::find_first_of(data.constraints, own) != data.constraints.end();
+    };
+    for (const auto& [target, mount] : earlier.mounts) {
+      if (!may_hold_data(disk_, mount, release_.root) || (mount.is_anonymous() && earlier.is_elsewhere))
+        continue;
+      const Mount* now = data.mounts.contains(target) ? &data.mounts.at(target) : nullptr;
+      TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
+      if (mount.is_anonymous() && old.has_data())
+        add(ConsequenceKind::kAbandonsData, service, target,
+            "a swarm service cannot keep its anonymous volume");
+      else if (!now || now->source != mount.source) {
+        TRYV(check_mount(service, {earlier.mounts, earlier.run}, target, old, now));
+      } else if (old.state == Storage::State::kFilled && !is_pinned_here())
+        add(ConsequenceKind::kAbandonsData, service, target,
+            "its placement permits another node than the one that has " + mount.source);
+    }
+    return {};
+  }
+
+  const PlanInput& input_;
+  const Disk& disk_;
+  const HomeState& home_;
+  const Release& release_;
+  Plan& plan_;
+  std::set<std::string> mounted_;  // by any service of the release
+};
+
+}  // namespace
+
+Result<> plan_data(const PlanInput& input, Plan& plan) { return DataPlanner(input, plan).run(); }
+
+}  // namespace panal::project

@@ -1,0 +1,147 @@
+#include "project/plan/neighbors.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "compose/absent_resource.h"
+#include "project/model/requests.h"
+
+namespace panal::project {
+
+static Error make_conflict(const std::string& service, const std::string& need, const Container& other) {
+  return {Code::kConflict,
+          fmt::format("service {} {}, which the container {} uses", service, need, other.name),
+          &compose::kAbsentResource};
+}
+
+Result<std::vector<Error>> find_port_conflicts(const Engine& engine, const std::vector<PortClaim>& claims,
+                                               const std::function<bool(const Container&)>& is_own) {
+  std::vector<std::string> ports;
+  for (const PortClaim& claim : claims)
+    if (parse_int(claim.port).value_or(0) > 0) ports.push_back(claim.port + "/" + claim.protocol);
+  TRY(const auto others, ports.empty() ? std::vector<Container>() : engine.find("publish", ports));
+  const auto is_any = [](const std::string& address) { return address.empty() || address == "0.0.0.0"; };
+  std::vector<Error> conflicts;
+  for (const Container& other : others) {
+    if (is_own(other) || !other.label("com.docker.swarm.task.id").empty()) continue;
+    for (const PortClaim& claim : claims)
+      for (const auto& [inner, bindings] : object_at(other.inspected, {"NetworkSettings", "Ports"}))
+        for (const Json& binding : array_at(bindings, {})) {
+          const std::string address = string_at(binding, {"HostIp"});
+          const bool overlaps = is_any(claim.address) || is_any(address) || address == claim.address;
+          if (overlaps && inner.ends_with(claim.protocol) && string_at(binding, {"HostPort"}) == claim.port)
+            conflicts.push_back(make_conflict(claim.service, "publishes port " + claim.port, other));
+        }
+  }
+  return conflicts;
+}
+
+// The host's namespace outlasts every container.
+bool has_lost_namespace(const Container& container, const Container& owner) {
+  return std::ranges::any_of(kNamespaceKinds, [&](const NamespaceKind& kind) {
+    return find_namespace_owner(container.inspected, kind) == owner.id && container.is_running() &&
+           string_at(owner.inspected, {"HostConfig", kind.key}) != "host" &&
+           (!owner.is_running() || owner.started > container.started);
+  });
+}
+
+namespace {
+
+class NeighborPlanner {
+ public:
+  NeighborPlanner(const PlanInput& input, Plan& plan)
+      : input_(input), engine_(input.machine.engine), plan_(plan) {}
+
+  Result<> run() {
+    std::vector<PortClaim> claims;
+    for (const ResolvedService& service : input_.goal.release.services) {
+      const ServiceStep& step = plan_.services.at(service.name);
+      if (!step.change) continue;
+      TRYV(check_names(service, step));
+      const Json request = parse_request(service.request);
+      for (const auto& [inner, bindings] : object_at(request, {"HostConfig", "PortBindings"}))
+        for (const Json& binding : array_at(bindings, {}))
+          claims.push_back({service.name, string_at(binding, {"HostPort"}), split(inner, '/').back(),
+                            string_at(binding, {"HostIp"})});
+    }
+    TRY(const auto conflicts,
+        find_port_conflicts(engine_, claims, std::bind_front(&NeighborPlanner::is_own, this)));
+    plan_.obstacles.insert(plan_.obstacles.end(), conflicts.begin(), conflicts.end());
+    return find_guests();
+  }
+
+ private:
+  bool is_own(const Container& container) const {
+    return container.project == input_.store.project() && !container.is_one_off &&
+           (plan_.services.contains(container.service) ||
+            std::ranges::count(input_.goal.obsolete, container.service) > 0);
+  }
+
+  Result<> check_names(const ResolvedService& service, const ServiceStep& step) {
+    std::vector<int> numbers = step.create;
+    for (const Container* container : step.recreate) numbers.push_back(container->number);
+    for (const int number : numbers) {
+      const std::string name = name_container(service, number);
+      TRY(Json found, engine_.inspect(Resource::kContainer, name));
+      if (const Container other = Container::decode(std::move(found)); other.name == name && !is_own(other))
+        plan_.obstacles.push_back(make_conflict(service.name, "has the name " + name, other));
+    }
+    return {};
+  }
+
+  // Returns the names that the interrupted containers have afterwards, by ID. A removed one has none.
+  std::map<std::string, std::string> list_interrupted() const {
+    std::map<std::string, std::string> names;
+    for (const ResolvedService& service : input_.goal.release.services) {
+      const ServiceStep& step = plan_.services.at(service.name);
+      for (const Container* container : step.recreate)
+        names[container->id] = name_container(service, container->number);
+      for (const Container* container : step.remove) names[container->id];
+      for (const Container* container : step.keep)
+        if (step.stops || (step.change && !container->is_running())) names[container->id] = container->name;
+    }
+    for (const std::string& service : input_.goal.obsolete)
+      if (input_.home.containers.contains(service))
+        for (const Container& container : input_.home.containers.at(service)) names[container.id];
+    return names;
+  }
+
+  // A guest may have guests of its own.
+  Result<> find_guests() {
+    std::map<std::string, std::string> owners = list_interrupted(), seen = owners;
+    while (!owners.empty()) {
+      std::vector<std::string> ids;
+      for (const auto& [id, name] : owners) ids.push_back(id);
+      TRY(const std::vector<Container> found, engine_.find("panal.joins", ids));
+      std::map<std::string, std::string> next;
+      for (const Container& guest : found)
+        for (const NamespaceKind& kind : kNamespaceKinds) {
+          const auto owner = owners.find(find_namespace_owner(guest.inspected, kind));
+          if (owner == owners.end() || !guest.is_active() || is_own(guest) ||
+              !seen.emplace(guest.id, guest.name).second)
+            continue;
+          if (owner->second.empty())
+            plan_.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
+                                          fmt::format("The container {} loses its {}, because the container "
+                                                      "that it shares that with is removed.",
+                                                      guest.name, kind.name)});
+          else
+            plan_.guests.push_back({guest.id, guest.name, owner->second});
+          next[guest.id] = owner->second.empty() ? "" : guest.name;
+        }
+      owners = std::move(next);
+    }
+    return {};
+  }
+
+  const PlanInput& input_;
+  const Engine& engine_;
+  Plan& plan_;
+};
+
+}  // namespace
+
+Result<> plan_neighbors(const PlanInput& input, Plan& plan) { return NeighborPlanner(input, plan).run(); }
+
+}  // namespace panal::project
