@@ -1,6 +1,5 @@
 // Fuzzes Compose files. An accepted project must round-trip through its rendered form, and an error must have
 // a message. A line with "%%" separates the Compose file from an .env file.
-#include "compose/deploy/parts.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "compose/project.h"
@@ -8,6 +7,7 @@
 #include "fuzz.h"
 #include "project/model/requests.h"
 #include "project/model/services.h"
+#include "project/placement/parts.h"
 
 using namespace panal;
 using namespace panal::compose;

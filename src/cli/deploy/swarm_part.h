@@ -2,8 +2,8 @@
 #pragma once
 #include "cli/compose/swarm/options.h"
 #include "cli/compose/swarm/plan.h"
-#include "compose/deploy/parts.h"
 #include "project/model/messages.h"
+#include "project/placement/parts.h"
 
 namespace panal::deploy {
 

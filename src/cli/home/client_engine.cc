@@ -66,10 +66,19 @@ class ClientEngine final : public project::Engine {
     return image && array_at(*image, {"Identity", "Pull"}).empty();
   }
 
-  std::vector<std::string> list_own_constraints() const override {
+  // A worker does not know its labels, and a machine outside a swarm is about to become its manager.
+  std::map<std::string, std::string> describe_node() const override {
     const auto node = client_.swarm().local_node();
     if (!node) return {};
-    return {"node.hostname==" + lower(node->hostname), "node.id==" + node->node_id};
+    std::map<std::string, std::string> attributes = {
+        {"node.hostname", node->hostname},
+        {"node.id", node->node_id},
+        {"node.role", node->is_manager || node->state == "inactive" ? "manager" : "worker"},
+        {"node.platform.os", "linux"}};
+    const Json own = node->is_manager ? client_.get("/nodes/" + node->node_id).value_or(nullptr) : nullptr;
+    for (const auto& [name, value] : string_map_at(own, {"Spec", "Labels"}))
+      attributes["node.labels." + name] = value;
+    return attributes;
   }
 
   Result<project::ServiceImages> provide_images(const compose::Project& project,

@@ -122,6 +122,11 @@ class Resolver {
   Result<> place() {
     compose::MachineFacts facts = read_machine_facts(machine_.engine);
     facts.read_small_files = std::bind_front(&SourceFiles::read_small, &*files_);
+    const auto has_placement = [](const YamlEntry& service) {
+      return compose::find_path(service.value, {"deploy", "placement"});
+    };
+    if (std::ranges::any_of(project_.section("services").entries, has_placement))
+      facts.node_attributes = machine_.engine.describe_node();
     facts.serves_traefik_labels = request_.serves_traefik_labels;
     TRY(out_.places, compose::place_services(project_, compose::ProjectForm::kWithHome, facts));
     for (const auto& [name, place] : out_.places.services) {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/path.h"
-#include "compose/deploy/parts.h"
 #include "compose/plan/labels.h"
 #include "project/model/requests.h"
+#include "project/placement/parts.h"
 #include "project/plan/neighbors.h"
 #include "sys/tls/sha256_digest.h"
 

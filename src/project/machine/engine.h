@@ -70,8 +70,8 @@ class Engine {
                                const std::vector<compose::InjectedFile>& files) const = 0;
   // Whether the node has the image, and no registry has provided it.
   virtual bool is_local_only(const std::string& image_id) const = 0;
-  // Returns the placement constraints, in lower case and without spaces, that only this node satisfies.
-  virtual std::vector<std::string> list_own_constraints() const = 0;
+  // Returns what the node knows of its attributes, by their names in a placement constraint.
+  virtual std::map<std::string, std::string> describe_node() const = 0;
 
   // Builds and pulls as Compose does, which moves the tags.
   virtual Result<ServiceImages> provide_images(const compose::Project& project,

@@ -1,11 +1,11 @@
 // What a sender asks of a project's home, and the response. The two may run different releases, so the JSON
 // keys are frozen.
 #pragma once
-#include "compose/deploy/placement.h"
 #include "model/enum_names.h"
 #include "model/home_json.h"
 #include "model/project_jobs.h"
 #include "project/model/services.h"
+#include "project/placement/placement.h"
 
 namespace panal::project {
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/path.h"
-#include "compose/deploy/parts.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/plan/selection.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
 #include "project/model/requests.h"
+#include "project/placement/parts.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::project {

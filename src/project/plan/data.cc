@@ -216,7 +216,9 @@ class DataPlanner {
   Result<> check_in_swarm(const std::string& service, const SwarmData& data) {
     const Earlier earlier = find_earlier(service);
     const auto is_pinned_here = [&] {
-      const std::vector<std::string> own = input_.machine.engine.list_own_constraints();
+      auto node = input_.machine.engine.describe_node();
+      const std::array own = {"node.hostname==" + lower(node["node.hostname"]),
+                              "node.id==" + node["node.id"]};
       return std::ranges::find_first_of(data.constraints, own) != data.constraints.end();
     };
     for (const auto& [target, mount] : earlier.mounts) {

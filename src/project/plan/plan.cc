@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "compose/absent_resource.h"
-#include "compose/deploy/parts.h"
 #include "compose/plan/labels.h"
 #include "project/model/requests.h"
+#include "project/placement/parts.h"
 #include "project/plan/data.h"
 #include "project/plan/files.h"
 #include "project/plan/inputs.h"

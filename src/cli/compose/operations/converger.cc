@@ -6,11 +6,11 @@
 #include "cli/compose/operations/startup.h"
 #include "client/projects.h"
 #include "compose/dependencies.h"
-#include "compose/deploy/parts.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/print/config_hash.h"
 #include "compose/spec/map_index.h"
+#include "project/placement/parts.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {

@@ -1,4 +1,4 @@
-#include "compose/deploy/placement.h"
+#include "project/placement/placement.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "compose/deploy/placement.h"
+#include "project/placement/placement.h"
 
-#include "compose/deploy/parts.h"
 #include "compose/load/project_test.h"
 #include "compose/spec/map_index.h"
+#include "project/placement/parts.h"
 
 namespace panal::compose {
 

@@ -1,4 +1,4 @@
-#include "compose/deploy/parts.h"
+#include "project/placement/parts.h"
 
 #include <algorithm>
 

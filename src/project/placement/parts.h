@@ -1,9 +1,9 @@
 // Splits a project into its swarm services and its containers at home, and orders the two. This code does no
 // I/O.
 #pragma once
-#include "compose/deploy/placement.h"
 #include "compose/plan/requests.h"
 #include "compose/stack/steps.h"
+#include "project/placement/placement.h"
 
 namespace panal::compose {
 
