@@ -6,13 +6,12 @@
 
 #include "base/path.h"
 #include "base/terminal_text.h"
+#include "cli/command/session.h"
 #include "cli/compose/swarm/leader_progress.h"
 #include "cli/deploy/home_session.h"
 #include "cli/deploy/report.h"
 #include "cli/deploy/swarm_part.h"
 #include "cli/home/client_engine.h"
-#include "cli/stack/revisions.h"
-#include "cli/stack/wait.h"
 #include "cli/swarm/private_swarm.h"
 #include "client/ingress.h"
 #include "client/networks.h"
@@ -198,7 +197,8 @@ class ProjectDeployer {
       return fail(Code::kInvalid,
                   "--node, --directory, --env and --env-rm do not apply to a project without a home");
     if (project_.checkout) TRYV(project_.checkout->examine(project_.load));
-    TRY(const compose::Project project, compose::load_local_project(project_.load, cli::print_stack_warning));
+    TRY(const compose::Project project, compose::load_project(project_.load, compose::read_project_file));
+    for (const std::string& warning : project.warnings) options_.warn(warning);
     if (project.section("services").entries.empty()) return fail(Code::kInvalid, "no service selected");
     const project::Disk& disk = project::local_disk();
     const std::string repository = disk.find_repository(project.dir);
@@ -375,7 +375,7 @@ class ProjectDeployer {
     if (local_.is_manager) {
       TRY(plan, swarm_->preview(make_project_json()));
     }
-    cli::print_plan(plan);
+    std::ranges::for_each(compose::format_plan(plan), cli::print_escaped_line);
     if (local_.node_count > 1) print_availability_advice(preparation_.places, node_name_);
     for (const Consequence& consequence : preparation_.consequences)
       if (consent_.covers(consequence)) cli::print_escaped_line(consequence.text);
