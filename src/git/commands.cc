@@ -129,7 +129,7 @@ static void put_login(GitSettings& settings, const std::string& url, const GitLo
 }
 
 static Result<> put_source(ObjectEdit& objects, const Stacks& stacks, GitSettings settings,
-                           const std::string& id, const GitSource& source) {
+                           const std::string& id, const GitSource& source, const std::string& commit) {
   settings.sources[id] = source;
   if (settings.sources.size() > kMaxGitSources)
     return fail(Code::kConflict, fmt::format("a swarm follows at most {} sources", kMaxGitSources));
@@ -145,7 +145,7 @@ static Result<> put_source(ObjectEdit& objects, const Stacks& stacks, GitSetting
   }
   // The same commit may have other projects now.
   SourceStates states = read_states(objects);
-  states.sources.erase(id);
+  states.sources[id] = {.setup_commit = commit};
   objects.put(states);
   return request_sync(objects);
 }
@@ -191,7 +191,7 @@ Task<Result<GitFollowResponse>> follow(Host& host, std::string local_node_id, st
     TRY(response.id, choose_source(objects, settings, address, request));
     if (response.id.empty()) response.id = unique_id.substr(0, kSourceIdLength);
     return put_source(objects, host.stacks(), settings, response.id,
-                      merge_source(settings, response.id, address, request, local_node_id));
+                      merge_source(settings, response.id, address, request, local_node_id), head.commit);
   }));
   if (!response.error.empty() && response.public_key.empty()) co_return fail(Code::kNotFound, response.error);
   co_return response;

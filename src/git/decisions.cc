@@ -41,7 +41,7 @@ bool is_changed_by_hand(const Project& project, const Stacks& stacks) {
 // ---- A new commit
 
 static Result<> scan_commit(ObjectEdit& objects, const std::string& source_id, const GitSource& source,
-                            const Checkout& checkout) {
+                            const SourceState& state, const Checkout& checkout) {
   const std::vector<std::string> directories = find_project_directories(checkout.tree, source);
   std::vector<Project> projects = read_projects(objects);
   for (const std::string& directory : directories)
@@ -56,7 +56,12 @@ static Result<> scan_commit(ObjectEdit& objects, const std::string& source_id, c
       project.gone_commit.clear();
       project.may_differ = has_changed_inputs(project, checkout.tree);
       if (project.may_differ) project.accepted.clear();
+      if (checkout.commit == state.setup_commit && project.owned_name.empty()) {
+        project.may_take_over = true;
+        project.is_retry_due |= project.has_outcome(GitOutcome::kQuestion);
+      }
     } else if (project.gone_commit.empty()) {
+      project.may_take_over = false;
       project.gone_commit = checkout.commit;
     }
     write_project(objects, project);
@@ -83,8 +88,9 @@ Result<> record_poll(ObjectEdit& objects, const Poll& poll, WallTime now) {
     const bool is_asked_for = std::exchange(state.sync_count, poll.sync_count) != poll.sync_count;
     std::string error = poll.error;
     if (poll.checkout && poll.checkout->commit != state.commit) {
-      const Result<> scanned = scan_commit(objects, id, source, *poll.checkout);
+      const Result<> scanned = scan_commit(objects, id, source, state, *poll.checkout);
       if (scanned) state.commit = poll.checkout->commit;
+      if (state.commit == state.setup_commit) state.setup_commit.clear();
       if (!scanned) error = scanned.error().message;
     }
     // A server may word each failure differently, which must not cause a write.
@@ -280,6 +286,7 @@ GitDeployRequest make_deploy_request(const ObjectEdit& objects, const Run& run) 
                            .options = run.source.options,
                            .owned_name = run.project.owned_name,
                            .claimed_name = run.project.name,
+                           .may_take_over = run.project.may_take_over,
                            .unchanged_files = list_unchanged_files(run),
                            .removed_files = list_removed_files(run),
                            .accepted = run.project.accepted};
@@ -368,6 +375,7 @@ static Result<> claim_name(ObjectEdit& objects, const Run& run, const std::strin
 // Only directories that are gone can still have a claim to the name.
 static void take_ownership(ObjectEdit& objects, Project& project) {
   project.owned_name = project.name;
+  project.may_take_over = false;
   for (const Project& other : read_projects(objects))
     if (other.id() != project.id() && !other.gone_commit.empty() && has_claim(other, project.name))
       objects.remove(other.id());

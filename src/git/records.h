@@ -12,6 +12,7 @@ struct SourceState {
   uint64_t sync_count = 0;  // of the settings, when the last poll began
   std::string error = {};
   WallTime error_since = {};
+  std::string setup_commit = {};  // that the last setup has seen, until a poll has found it
 };
 
 struct SourceStates {
@@ -48,6 +49,7 @@ struct Project {
   uint64_t request_count = 0;    // of the requests to deploy it even without a change
   bool is_retry_due = false;     // The cause for which its last attempt has changed nothing may be gone.
   bool was_interrupted = false;
+  bool may_take_over = false;  // A setup has seen this directory, which has not deployed a stack since.
   std::vector<std::string> accepted = {};  // questions, until the inputs change or an attempt has a result
   std::optional<Attempt> last = {};
   GitTree deployed = {};  // the inputs of the last success
@@ -77,6 +79,7 @@ void fields(A& a, SourceState& state) {
   a("SyncCount", state.sync_count);
   a.opt("Error", state.error);
   optional_time_field(a, "ErrorSince", state.error_since);
+  a.opt("SetupCommit", state.setup_commit);
 }
 template <class A>
 void fields(A& a, SourceStates& states) {
@@ -113,6 +116,7 @@ void fields(A& a, Project& project) {
   a.opt("RequestCount", project.request_count);
   a.opt("RetryDue", project.is_retry_due);
   a.opt("Interrupted", project.was_interrupted);
+  a.opt("MayTakeOver", project.may_take_over);
   a.opt("Accepted", project.accepted);
   a.opt("Last", project.last);
   a.opt("Deployed", project.deployed);
