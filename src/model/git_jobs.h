@@ -39,8 +39,7 @@ struct GitDeployRequest {
   std::string claimed_name = {};              // the name that it has had so far, deployed or not
   std::vector<std::string> taken_names = {};  // by the other directories of the commit
   std::vector<GitHandover> handovers = {};
-  bool may_take_over =
-      false;  // The setup has asked for the takeover of what runs, and for writing its files.
+  bool may_take_over = false;  // The setup has asked for the takeover of what runs.
   // The inputs of its last success that are the same in this commit. One may stand for a directory.
   std::vector<std::string> unchanged_files = {};
   std::vector<std::string> changed_files = {};  // the other inputs of its last success

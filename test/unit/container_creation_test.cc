@@ -26,7 +26,8 @@ struct CreatorFixture : test::SimulatedHost {
 struct RemoverFixture : test::SimulatedHost {
   ConmonPool pool{host};
   Execs execs{host, {records, container_events, links, pool}};
-  ContainerRemover remover{host, {images, volumes, records, pool, execs}};
+  std::function<Task<void>(LivePtr)> before_removal;
+  ContainerRemover remover{host, {images, volumes, records, pool, execs, before_removal}};
 
   void remove_orphans() {
     remover.start_removing_orphans();

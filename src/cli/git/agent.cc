@@ -141,7 +141,7 @@ class UnattendedDeployer {
     project_.accepted = request_.accepted;
     project_.ask = std::bind_front(&UnattendedDeployer::ask, this);
     project_.followed = {.default_node = request_.options.node_id,
-                         .asks_before_takeover = !is_own_stack(location.name),
+                         .asks_before_takeover = !request_.may_take_over && !is_own_stack(location.name),
                          .is_changed_file = std::bind_front(&UnattendedDeployer::is_changed_file, this),
                          .removed_files = request_.removed_files,
                          .before_sending = announce};

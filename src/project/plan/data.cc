@@ -115,12 +115,10 @@ class DataPlanner {
   }
 
   void add(ConsequenceKind kind, const std::string& service, const std::string& target,
-           const std::string& cause) {
+           const std::string& cause, std::string_view content = "nothing") {
     plan_.consequences.push_back(
         {kind, service + ":" + target,
-         fmt::format("The service {} starts with {} at {}, because {}.", service,
-                     kind == ConsequenceKind::kAbandonsData ? "nothing" : "other data than before", target,
-                     cause)});
+         fmt::format("The service {} starts with {} at {}, because {}.", service, content, target, cause)});
   }
 
   static std::string describe(const Mount& mount) {
@@ -149,11 +147,14 @@ class DataPlanner {
     const bool borrows_mounts = !array_at(request, {"HostConfig", "VolumesFrom"}).empty();
     bool has_data = false;
     for (const auto& [target, mount] : earlier.mounts) {
-      if (!starts || !may_hold_data(disk_, mount, release_.root) || (borrows_mounts && !now.contains(target)))
-        continue;
+      const Mount* next = now.contains(target) ? &now.at(target) : nullptr;
+      // A read-only mount may be dropped, or get the project's own files. It must only not become empty.
+      const bool matters = mount.is_writable ? next || !borrows_mounts
+                                             : next && list_below(release_.files, next->source).empty();
+      if (!starts || !matters || !may_hold_data(disk_, {mount.source, true}, release_.root)) continue;
       TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
-      has_data |= old.has_data();
-      TRYV(check_mount(service.name, earlier, target, old, now.contains(target) ? &now.at(target) : nullptr));
+      has_data |= old.has_data() && mount.is_writable;
+      TRYV(check_mount(service.name, earlier, target, old, next));
     }
     for (const std::string& target : new_volumes)
       if (has_data && earlier.run && !earlier.mounts.contains(target) && !borrows_mounts)
@@ -194,9 +195,10 @@ class DataPlanner {
       const bool can_compare = !is_same && old.state == Storage::State::kFilled && !next.path.empty();
       if (can_compare && find_last_change(old.path) > find_last_change(next.path) + kFileTimeGranularity)
         add(kChangesData, service, target,
-            fmt::format("{} is older than {}", describe(*now), describe(mount)));
+            fmt::format("{} is older than {}", describe(*now), describe(mount)), "older data");
     } else if (had_data) {
-      add(kAbandonsData, service, target, explain_loss(earlier, mount, *now));
+      add(mount.is_writable ? kAbandonsData : kChangesData, service, target,
+          explain_loss(earlier, mount, *now));
     } else if (is_same && !mount.is_path() && old.path.empty() && earlier.run) {
       add(kChangesData, service, target, "the volume " + mount.source + " was deleted");
     }

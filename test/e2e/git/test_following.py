@@ -302,7 +302,6 @@ class SharedStateTest(GitCase):
         self.assertEqual(self.states(), {"site": "question"})
         accepted = self.follow("--yes").check().out
         self.assertIn("extra runs, but no commit reaches it", accepted)
-        self.assertIn("takes it over", accepted)
 
     def test_a_service_moves_between_projects_in_one_commit(self) -> None:
         moved = service(container_name="player", ports=["8080:80"])
@@ -387,8 +386,7 @@ class ServerTest(GitCase):
         site.panal("compose", "up", "-d").check()
         before = runs(self.manager, "site")
         self.form_swarm()
-        self.assertIn("will write files there", self.follow().out)
-        self.follow("--yes").check()
+        self.follow().check()
         self.assertEqual(runs(self.manager, "site"), before)
 
         def push_and_check(text: str) -> None:

@@ -55,8 +55,8 @@ class Reference:
         self.directory = Copy(host, f"/home/user/{project}")
         self.observer = Observer(host, project, self.directory.directory)
 
-    def apply(self, release: Release, previous: Release | None, are_files_sent: bool) -> None:
-        restarted = self.find_restarted(release, previous) if previous and are_files_sent else set()
+    def apply(self, release: Release, previous: Release | None) -> None:
+        restarted = self.find_restarted(release, previous) if previous else set()
         disabled = {release.name_of(role) for role in release.model.services} - release.images.keys()
         for name, details in containers(self.host, self.project).items():
             if service_of(details) in disabled:  # A deployment removes a service whose profile is not enabled.
@@ -75,7 +75,7 @@ class Reference:
 
     @staticmethod
     def find_restarted(release: Release, previous: Release) -> set[str]:
-        """A service restarts when a sent file below its mounts changes, and takes along those that use its namespaces."""
+        """A service restarts when a file below its mounts changes, and takes along those that use its namespaces."""
         roles = previous.roles_that_mount({path for path, _ in release.mounted.items() ^ previous.mounted.items()})
         if "db" in roles:
             roles |= {role for role in previous.enabled_roles() if previous.shares_namespace(role)}
@@ -169,7 +169,7 @@ class Comparison:
 
     def roll_back(self, revision: str) -> None:
         release = self.revisions[revision]
-        self.command(self.source, "stack", "rollback", self.project, revision)
+        self.command(self.source, "stack", "rollback", "--yes", "--abandon-data", self.project, revision)
         self.check_out(release)
         self.expect(release, Direction.ROLLBACK)
         self.record_revision(release)
@@ -209,7 +209,7 @@ class Comparison:
             self.source.write("notes", str(len(self.history)))  # Git refuses an empty commit.
             self.source.commit(".", ":!state")
             self.source.write("state/laptop@0", "untracked")
-        self.command(self.source, "deploy", "--yes", *flags, *(["--node", self.home.name] if self.is_remote else []), code=code)
+        self.command(self.source, "deploy", "--yes", "--abandon-data", *flags, *(["--node", self.home.name] if self.is_remote else []), code=code)
 
     def check_out(self, release: Release) -> None:
         """Reverts the user's own copy. An undo or a rollback restores only the files that Panal has written."""
@@ -234,7 +234,7 @@ class Comparison:
         self.history.append(f"revision {revision} is current")
 
     def expect(self, release: Release, direction: Direction = Direction.FORWARD) -> None:
-        self.reference.apply(release, self.current, are_files_sent=self.is_remote)
+        self.reference.apply(release, self.current)
         self.current = release
         self.compare(direction)
 

@@ -22,7 +22,7 @@ class AtHomeTest(ProjectCase):
         shop = self.copy()
         shop.describe(DATA, db=service(volumes=["data:/data"], container_name="db"), web=service("sleep 1000", environment={"TOKEN": "first"}))
         preview = shop.deploy("--dry-run").check().out
-        self.assertIn("create container shop_web", preview)
+        self.assertIn("create container web", preview)
         self.assertIn("For db to survive the loss of node1, it must be a swarm service, but it stays with the volume data", preview)
         self.assertEqual(containers(self.manager), {})
 
@@ -170,19 +170,20 @@ class AtHomeTest(ProjectCase):
         shop.panal("compose", "up", "-d").check()
         shop = move(shop, "/home/user/second")
         shop.describe(db=service("false", volumes=["./data:/data"]))
-        self.assertFails(shop.deploy("--yes"), "exited with code 1", code=2)
+        self.assertFails(shop.deploy("--yes"), "/home/user/shop, which is gone", "--directory /home/user/second")
+        self.assertFails(shop.deploy("--yes", "--directory", "."), "exited with code 1", code=2)
         self.assertEqual(read_data(), "apples")
         shop.describe(db=service("sleep 998", volumes=["./data:/data"]))
         shop.deploy().check()
         shop = move(shop, "/home/user/third")
-        shop.deploy("--yes").check()
+        shop.deploy("--directory", ".").check()
         for revision in ([], ["1"]):
             self.panal("stack", "rollback", "shop", *revision).check()
             self.assertEqual(read_data(), "apples")
         shop.deploy().check()
         self.assertEqual(os.listdir(shop.path("..")), ["third"])
 
-    def test_a_replaced_source_of_a_mount_is_named_or_mounted_anew(self):
+    def test_a_replaced_source_of_a_mount_is_mounted_anew(self):
         shop = self.copy()
         shop.describe(web=service(volumes=["./site.conf:/site.conf:ro", "./data:/data", "./passwords:/passwords"]))
         shop.write("site.conf", "1")
@@ -192,7 +193,8 @@ class AtHomeTest(ProjectCase):
         os.rename(shop.path("new"), shop.path("site.conf"))
         os.rename(shop.path("data"), shop.path("data.old"))
         shop.write("data/orders", "restored")
-        self.assertEqual(shop.deploy().check().err.count("panal restart shop-web-1"), 2)
+        self.assertIn("restart container web", shop.deploy().check().out)
+        self.assertEqual(self.manager.exec("shop-web-1", "cat", "/site.conf", "/data/orders").out, "2restored")
         os.rmdir(shop.path("passwords"))
         shop.write("passwords", "secret")
         self.assertIn("recreate container", shop.deploy().check().out)
@@ -242,7 +244,7 @@ class WithoutSwarmTest(OwnHostCase):
     def test_the_first_deployment_offers_a_swarm_and_survives_a_reboot(self):
         shop = Copy(self.host, "/home/user/shop")
         shop.describe(web=service(restart="always"))
-        self.assertIn("create container shop_web", shop.deploy("--dry-run").check().out)
+        self.assertIn("create container web", shop.deploy("--dry-run").check().out)
         self.assertFails(shop.deploy(), "swarm of one node", "--yes")
         self.assertEqual(self.host.api("GET", "/info").json["Swarm"]["LocalNodeState"], "inactive")
         shop.deploy("--yes").check()

@@ -37,7 +37,7 @@ class FromElsewhereTest(ProjectCase):
         self.assertIn("up to date", laptop.deploy().check().out)
 
         laptop.write("site.conf", "valid 2")
-        self.assertIn("restart container shop_web", laptop.deploy().check().out)
+        self.assertIn("restart container web", laptop.deploy().check().out)
         self.assertEqual(self.worker.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid 2")
         self.assertEqual(runs(self.worker)["shop-db-1"], first["shop-db-1"])
         laptop.write("site.conf", "broken")
@@ -47,7 +47,7 @@ class FromElsewhereTest(ProjectCase):
         self.assertEqual(self.worker.exec("shop-web-1", "cat", "/site.conf").out.strip(), "valid 1")
 
         self.worker.exec("shop-db-1", "touch", "/data/orders")
-        self.assertFails(laptop.deploy("--node", "node1", "--yes"), "the project has data at its home")
+        self.assertFails(laptop.deploy("--node", "node1", "--yes"), "its data is on another node", "--abandon-data")
         self.worker.docker("volume", "create", "shop_orders").check()
         self.addCleanup(self.worker.docker, "volume", "rm", "shop_orders")
         laptop.describe({"volumes": {"orders": {"driver": "panal"}}}, db=service(volumes=["orders:/orders"]))
@@ -70,7 +70,7 @@ class FromElsewhereTest(ProjectCase):
         laptop.write(".env", "MODE=development")
 
         self.assertFails(laptop.deploy(), "lives in /home/user/checkout/shop", "--yes")
-        saved = laptop.deploy("--yes").check().out.split("is kept as ")[1].split(")")[0]
+        saved = laptop.deploy("--yes").check().err.split("is kept as ")[1].split(".\n")[0]
         with open(saved) as file:
             self.assertEqual(file.read(), "valid, edited on the server")
         self.assertEqual((server.read("site.conf"), os.stat(server.path("site.conf")).st_uid), ("valid 1", 1000))
@@ -88,16 +88,16 @@ class FromElsewhereTest(ProjectCase):
         laptop = self.copy(3)
         at_home = Copy(self.manager, self.manager.data_root + "/projects/shop")
 
-        def deploy_with(text):
+        def deploy_with(text, *flags):
             laptop.write(".env", text)
             laptop.commit()
-            warnings = laptop.deploy().check().err
-            return self.manager.exec("shop-web-1", "sh", "-c", "echo $TOKEN").out.strip(), "stays as it is" in warnings
+            warnings = laptop.deploy(*flags).check().err
+            return self.manager.exec("shop-web-1", "sh", "-c", "echo $TOKEN").out.strip(), "keeps its own version" in warnings
 
         laptop.describe(web=service(environment={"TOKEN": "${TOKEN}"}))
         self.assertEqual([deploy_with("TOKEN=one"), deploy_with("TOKEN=two")], [("one", False), ("two", False)])
         at_home.write(".env", "TOKEN=real")
-        self.assertEqual(deploy_with("TOKEN=three"), ("real", True))
+        self.assertEqual(deploy_with("TOKEN=three", "--yes"), ("real", True))
         self.panal("stack", "rollback", "shop", "1").check()
         self.assertEqual(at_home.read(".env"), "TOKEN=real")
         os.remove(at_home.path(".env"))
@@ -155,7 +155,7 @@ class FromElsewhereTest(ProjectCase):
         laptop.write(".gitmodules", '[submodule "theme"]\npath = data/theme\nurl = ./data/theme\n')
         laptop.commit()
         laptop.run("git", "submodule", "init").check()
-        self.assertIn("data/settings differs from your copy", laptop.deploy("--yes").check().err)
+        self.assertIn("data/settings, which differs from your copy", laptop.deploy("--yes").check().err)
         laptop.run("git", "clone", "-q", ".", "/home/user/pipeline/shop").check()
         self.assertFails(self.copy(3, "/home/user/pipeline/shop").deploy("--yes"), "cannot send data/theme")
         self.assertEqual((server.read("data/settings"), server.read("data/theme/style.css")), ("written by the application", "style"))

@@ -16,12 +16,12 @@ from projects.fixture import compose_file, service
 
 
 class FailingList(http.server.BaseHTTPRequestHandler):
-    """Has no containers of the project, and fails to list the others."""
+    """Has no objects, and fails to list the containers."""
 
     def do_GET(self):
-        is_failing = self.path.partition("?")[0].endswith("/containers/json") and "filters" not in self.path
-        body = b'{"message": "the list is unavailable"}' if is_failing else b"[]"
-        self.send_response(500 if is_failing else 200)
+        is_failing = self.path.partition("?")[0].endswith("/containers/json")
+        body = b'{"message": "the list is unavailable"}' if is_failing else b'{"message": "no such object"}'
+        self.send_response(500 if is_failing else 404)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)

@@ -1,13 +1,10 @@
 """Containers that share the network of another project's container, as those behind a VPN do."""
 
-import re
-
 import cluster
 from git.base import GitCase
-from panal_cli import PANAL
 from projects import test_browser
 from projects.fixture import ProjectCase, compose_file, runs, service
-from talk import Terminal, until
+from talk import until
 
 
 def gateway(command="sleep 999", **fields):
@@ -47,42 +44,35 @@ class SharedNetworkTest(ProjectCase):
     def assert_works(self, host, name="arr-p-1"):
         self.assertEqual((has_network(host, name), password(host, name)), (True, "secret"))
 
-    def test_a_deployment_names_the_containers_that_lose_their_network(self):
+    def test_containers_follow_the_owner_of_their_network(self):
         vpn, arr = self.start_both()
-        self.assertNotIn("arr-p-1", vpn.deploy().check().err)
+        self.assertNotIn("arr-p-1", vpn.deploy().check().out)
         self.panal("run", "-d", "--name", "plain", "--stop-signal", "KILL", "--network", "container:arr-p-1", "alpine", "sleep", "999").check()
         self.addCleanup(self.panal, "rm", "-f", "plain")
         vpn.describe(gluetun=gateway(hostname="other"))
-        before = runs(self.manager, "vpn")
-        preview = vpn.deploy("--dry-run").check().err
-        self.assertIn("arr-p-1 loses the network namespace of gluetun", preview)
-        self.assertIn("plain loses the network namespace of arr-p-1", preview)
-        terminal = Terminal(vpn.command(PANAL, "deploy"), self.manager.environment())
-        self.addCleanup(terminal.stop)
-        self.assertIn("need a repair afterwards: arr-p-1 loses", terminal.read_until("Continue?"))
-        terminal.send("n\n")
-        terminal.read_until("Nothing was changed")
-        self.assertEqual(runs(self.manager, "vpn"), before)
+        preview = vpn.deploy("--dry-run").check().out
+        self.assertIn("arr-p-1", preview)
+        self.assertIn("plain", preview)
 
-        command = re.search(r'arr-p-1 loses .* run "panal ([^"]+)"', vpn.deploy().check().err)[1]
-        self.assertFalse(has_network(self.manager, "arr-p-1"))
-        self.panal(*command.split()).check()
+        vpn.deploy().check()
         self.assert_works(self.manager)
-        self.assertNotIn("container arr_p", arr.deploy().check().out)
-        self.assertIn("arr-p-1 loses the network of gluetun", self.panal("stack", "rollback", "--dry-run", "vpn").check().err)
-        self.assertNotIn("loses the network", self.panal("stack", "rollback", "--dry-run", "arr", "1").check().err)
-        self.assertIn("arr-p-1 loses the network of gluetun", self.panal("stack", "rollback", "vpn").check().err)
+        self.assertTrue(has_network(self.manager, "plain"))
+        before = runs(self.manager, "arr")
+        arr.deploy().check()
+        self.assertEqual(runs(self.manager, "arr"), before)
+        self.assertIn("arr-p-1", self.panal("stack", "rollback", "vpn").check().out)
+        self.assert_works(self.manager)
+        vpn.describe(other=service())
+        self.assertFails(vpn.deploy(), "arr-p-1 loses its network")
 
     def test_a_deployment_recreates_a_container_that_has_lost_its_network(self):
         vpn, arr = self.start_both()
         self.panal("restart", "gluetun").check()
-        self.assertIn("recreate container arr_p\n  network_mode: joins gluetun again", arr.deploy().check().out)
+        self.assertIn("recreate container p\n  network_mode: joins gluetun again", arr.deploy().check().out)
         self.assert_works(self.manager)
 
         vpn.describe(gluetun=gateway("exit 1"))
-        self.assertFails(vpn.deploy(), "arr-p-1 loses", code=2)
-        self.assertFails(self.panal("restart", "arr-p-1"), "No such container")
-        arr.deploy().check()
+        self.assertFails(vpn.deploy(), "exited with code 1", code=2)
         self.assert_works(self.manager)
 
         self.panal("stop", "gluetun").check()
@@ -96,7 +86,7 @@ class SharedNetworkTest(ProjectCase):
         vpn.deploy("--env", "PASSWORD=secret").check()
         vpn.describe(gluetun=gateway(hostname="other"), p=guest)
         deployed = vpn.deploy().check()
-        self.assertIn("recreate container vpn_p", deployed.out)
+        self.assertIn("recreate container p", deployed.out)
         self.assertNotIn("loses", deployed.err)
         self.assert_works(self.manager, "vpn-p-1")
 
@@ -107,8 +97,8 @@ class SharedNetworkTest(ProjectCase):
         arr.describe(p=GUEST)
         arr.panal("compose", "up", "-d", PASSWORD="secret").check()
         vpn.describe(gluetun=gateway(hostname="other"))
-        self.assertIn("panal compose -p arr up -d --force-recreate p", vpn.deploy().check().err)
-        arr.deploy("--env", "PASSWORD=other").check()
+        vpn.deploy().check()
+        arr.deploy("--yes", "--env", "PASSWORD=other").check()
         self.panal("stack", "rollback", "arr", "1").check()
         self.assert_works(self.manager)
 
@@ -125,10 +115,11 @@ class SharedNetworkTest(ProjectCase):
         self.assertEqual(browser.deploy("form", NodeID=node, Files=test_browser.files(compose_yaml=compose_file(p=GUEST)), Variables={"PASSWORD": "secret"}), "succeeded")
 
         edit = {"Files": [{**browser.files("vpn")["compose.yaml"], "Text": compose_file(gluetun=gateway(hostname="other"))}]}
-        preview = browser.check("preview", "vpn", **edit)
-        self.assertIn("panal stack rollback form", " ".join(preview["Warnings"]))
-        self.assertIn("form-p-1 loses", browser.run("deploy", "vpn", **edit)["Questions"][0])
-        self.assertEqual(browser.deploy("vpn", Accepted=preview["Questions"], **edit), "succeeded")
+        self.assertEqual(browser.deploy("vpn", **edit), "succeeded")
+        for name in ("arr-p-1", "form-p-1"):
+            self.assert_works(worker, name)
+        worker.docker("rm", "-f", "gluetun").check()
+        self.panal("stack", "rollback", "vpn").check()
         self.assertEqual(advice(worker, "arr-p-1"), ["panal doctor"])
         for name in ("arr-p-1", "form-p-1"):
             [command] = advice(self.manager, name)
@@ -137,15 +128,12 @@ class SharedNetworkTest(ProjectCase):
 
 
 class FollowedNetworkTest(GitCase):
-    def test_a_commit_is_deployed_and_the_advice_keeps_the_variables(self):
+    def test_a_container_follows_the_owner_that_a_commit_replaces(self):
         self.repository.push({"apps/vpn/compose.yaml": compose_file(gluetun=gateway())})
         self.follow("--yes", "--env", "PASSWORD=secret").check()
         self.repository.push({"apps/arr/compose.yaml": compose_file(p=GUEST)})
         self.sync().check()
         self.repository.push({"apps/vpn/compose.yaml": compose_file(gluetun=gateway(hostname="other"))})
         self.sync().check()
-        self.assertIn("arr-p-1 loses the network namespace of gluetun", self.manager.engine_log(500))
-        [command] = advice(self.manager, "arr-p-1")
-        self.panal(*command.split()[1:]).check()
         self.assertEqual((has_network(self.manager, "arr-p-1"), password(self.manager, "arr-p-1")), (True, "secret"))
         self.assertEqual(self.states(), {"arr": "current", "vpn": "current"})
