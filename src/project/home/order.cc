@@ -54,6 +54,7 @@ class OrderRunner {
   Result<> choose_goal() {
     goal_.intent = intent_.value_or(Intent());
     goal_.stopped = list_stopped_services(order_.release);
+    goal_.goes_back = order_.action != HomeAction::kDeploy;
     if (order_.action == HomeAction::kRestore) {
       TRY(snapshot_, store_.read_snapshot());
       is_undo_ = snapshot_.deployment == order_.deployment;

@@ -235,10 +235,11 @@ class Resolver {
 Result<Preparation> prepare_rollback(const Machine& machine, const Store& store, const HomeState& home,
                                      const PrepareRequest& request) {
   Goal goal{.stopped = list_stopped_services(*request.target)};
+  goal.goes_back = true;
   TRY(goal.release, read_earlier_release(store, home, *request.target));
   for (const HomeService& service : request.current.services)
     if (!request.target->find(service.name)) goal.obsolete.push_back(service.name);
-  TRY(Plan plan, make_plan(machine, store, home, goal));
+  TRY(const Plan plan, make_plan(machine, store, home, goal));
   for (const ResolvedService& service : goal.release.services) {
     TRY(const std::string id, machine.engine.find_image_id(service.image_id));
     if (id.empty())
@@ -246,12 +247,6 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
                                        request.target->find(service.name)->image + " of service " +
                                        service.name);
   }
-  // A person's own edits stay.
-  std::erase_if(plan.consequences, [&plan](const Consequence& consequence) {
-    if (consequence.kind == ConsequenceKind::kWithholdsChange)
-      plan.warnings.push_back(consequence.object + " was edited on the node, and stays as it is");
-    return consequence.kind == ConsequenceKind::kWithholdsChange;
-  });
   Preparation out{.release = *request.target};
   TRYV(describe_plan(home, goal, plan, request.consent, out));
   TRYV(leave_intent(store, HomeAction::kRestore, request, out, {}));

@@ -217,7 +217,9 @@ Result<> ContainerSteps::rejoin(std::vector<Guest>& guests) {
         former = id;
     const bool is_intact = former == owner.id && guest.is_running() && !has_lost_namespace(guest, owner);
     const Result<> joined = is_intact ? Result<>{} : engine_.rejoin(guest.id, former, owner.id);
-    if (!joined && result) result = fail(wrap("restart " + guest.name, joined.error()));
+    // If the owner has just exited, that is the failure to report.
+    if (!joined && result && inspect(owner.id).is_running())
+      result = fail(wrap("restart " + guest.name, joined.error()));
     return joined.has_value() && !is_intact;
   });
   return result;

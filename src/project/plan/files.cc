@@ -214,7 +214,9 @@ class FilePlanner {
 
   void report_kept(const std::string& path, FileVerdict verdict) {
     const std::string advice = "Edit it on the node, or remove it there to use yours";
-    if (verdict == FileVerdict::kWithhold)
+    if (input_.goal.goes_back)
+      plan_.warnings.push_back(path + " was edited on the node, and stays as it is");
+    else if (verdict == FileVerdict::kWithhold)
       plan_.consequences.push_back(
           {ConsequenceKind::kWithholdsChange, path,
            "The node keeps its own version of " + path + ", which differs from your copy. " + advice + "."});
