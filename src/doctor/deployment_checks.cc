@@ -23,7 +23,8 @@ static const StackDeployment* find_failed_deployment(const StackHistory& history
     if (deployment.result == kSucceeded || deployment.state == DeploymentState::kSucceeded ||
         deployment.acknowledgment == Acknowledgment::kDismissed)
       return nullptr;
-    if (deployment.result == kRestored || deployment.result == kFailed) return &deployment;
+    if (deployment.result == kRestored || deployment.result == kFailed || stacks::is_undo_stuck(deployment))
+      return &deployment;
   }
   return nullptr;
 }
@@ -133,8 +134,8 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
       .commands = {"panal stack dismiss " + shell_quote(stack)},
       .object = "stack/" + stack,
       .since = failed->state_changed};
-  if (!failed->undo_error.empty())
-    problem.message += fmt::format(" Its rollback has failed too: {}.", failed->undo_error);
+  if (const std::string error = stacks::describe_undo_error(*failed); !error.empty())
+    problem.message += fmt::format(" Its rollback has failed too: {}.", error);
   if (const Service* service = stacks::find_stack_service(store, stack, failed->failure.service);
       service && !was_anything_undone(history, *failed))
     attribute_to_failed_service(*service, report, problem);

@@ -115,12 +115,14 @@ void check_projects(const Store& store, const WorkloadFindings& findings, WallTi
 
     // The findings may be older than the store, and also have failing containers.
     std::set<std::string> services;
-    for (const NodeContainer& container : findings.containers)
-      if (const ContainerFacts& facts = container.facts;
-          facts.project == project && container.node_id == node->meta.id &&
-          recorded->release.find(facts.service) &&
+    for (const NodeContainer& container : findings.containers) {
+      const ContainerFacts& facts = container.facts;
+      if (facts.project != project || container.node_id != node->meta.id || is_unstarted_service(facts))
+        continue;
+      if (recorded->release.find(facts.service) &&
           !std::ranges::binary_search(recorded->containers, facts.id))
         services.insert(facts.service);
+    }
     if (!services.empty())
       report_changed_project(history, *node, services, report);
     else if (!recorded->release.services.empty() && has_left_overlays(store, history, *node))

@@ -2,6 +2,7 @@
 
 #include "doctor/deployment_checks.h"
 #include "doctor/node_checks.h"
+#include "doctor/workload_checks.h"
 #include "manager/project_findings.h"
 #include "swarm/stacks/home.h"
 #include "swarm/testing/fake_cluster_test.h"
@@ -50,9 +51,11 @@ struct ShopAtHome : test::Cluster {
     reported.record("a", home_facts);
     if (!other_facts.containers.empty()) reported.record("b", other_facts);
     if (is_stale) reported.mark_stale("a");
-    WorkloadFindings findings;
+    WorkloadFindings findings{.source = WorkloadFindings::Source::kLeader};
     add_changed_containers(store, reported, now, findings);
+    add_unstarted_containers(store, reported, now, findings);
     DoctorReport report;
+    check_workloads(&store, findings, report);
     check_projects(store, findings, now, report);
     check_deployments(store, now, report);
     return report;
@@ -125,6 +128,37 @@ TEST_CASE("doctor: a deployment that has failed at home stays a problem, and its
   const Problem problem = c.check().problems.at(0);
   CHECK(problem.fix.contains("`panal deploy`"));
   CHECK(problem.caused_by == ProblemCauses{container_subject("a", "shop/db")});
+}
+
+TEST_CASE("doctor: a service that a failed undo has not started is down, and nobody else is blamed") {
+  ShopAtHome c;
+  c.home_facts.containers.clear();
+  StackDeployment& deployment = c.add_deployment(DeploymentState::kRolledBack, DeploymentResult::kFailed);
+  deployment.undo.emplace();
+  deployment.home.verdicts["db"] = {HomeState::kFailed};
+  c.now += 1min;
+
+  SUBCASE("the undo has ended") {
+    CHECK(c.check().problems.at(0).message.contains("The service db of the project shop is down"));
+    CHECK(c.check().problems.at(0).commands.front() == "panal stack rollback shop 1");
+  }
+  SUBCASE("it is repeated") {
+    deployment.state = DeploymentState::kFailed;
+    deployment.result = DeploymentResult::kOpen;
+    deployment.home.runs.assign(2, {.action = HomeAction::kRestore, .ended = c.now, .error = "no space"});
+    CHECK(c.check().problems.at(0).kind == ProblemKind::kContainer);
+    CHECK(c.check().problems.at(1).message.contains("no space; it is repeated"));
+  }
+  SUBCASE("a person has started the container") {
+    c.add_container("db", "db1");
+    CHECK(c.check().problems.at(0).kind == ProblemKind::kDeploymentFailed);
+  }
+  SUBCASE("the service was stopped before the deployment") {
+    deployment.result = DeploymentResult::kRestored;
+    deployment.home.verdicts["db"] = {HomeState::kServing};
+    CHECK(c.check().problems.at(0).kind == ProblemKind::kDeploymentFailed);
+  }
+  CHECK(c.check().hints.empty());
 }
 
 TEST_CASE("doctor: an overdue deployment names its job at home") {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "doctor/causes.h"
 #include "doctor/stack_advice.h"
+#include "manager/project_findings.h"
 #include "model/cluster_state.h"
 #include "model/loopback_ports.h"
 #include "swarm/stacks/home.h"
@@ -201,7 +202,15 @@ static Problem container_problem(const Store* store, const NodeContainer& contai
 
   problem.subject = container_subject(container.node_id, route_source_name(facts));
   problem.caused_by = causes_on_node(container.node_id);
-  if (facts.network_loss != NetworkLoss::kNone) {
+  if (const StackHistory* history =
+          store && is_unstarted_service(facts) ? find_deployed_project(*store, container) : nullptr) {
+    problem.message = fmt::format("The service {} of the project {} is down: {}.", facts.service,
+                                  facts.project, verdict.message);
+    problem.fix = "Fix the cause of that failure, and deploy the project's current revision again.";
+    problem.commands = {
+        fmt::format("panal stack rollback {} {}", shell_quote(facts.project), history->latest())};
+    problem.run_on.clear();
+  } else if (facts.network_loss != NetworkLoss::kNone) {
     advise_on_network_loss(store, container, problem);
   } else if (facts.was_lost && !facts.has_restart_policy) {
     problem.fix =

@@ -17,7 +17,9 @@ FindingServer::FindingServer(Loop& loop, LeaderQueries& queries, const RaftNode&
 
 WorkloadFindings FindingServer::collect(const FindingQuery& query) const {
   WorkloadFindings findings = collect_findings(raft_.store(), facts_, query, loop_.wall_now());
-  if (query.service_id.empty() && !query.lists_all_containers)
+  if (!query.service_id.empty()) return findings;
+  add_unstarted_containers(raft_.store(), facts_.reported, loop_.wall_now(), findings);
+  if (!query.lists_all_containers)
     add_changed_containers(raft_.store(), facts_.reported, loop_.wall_now(), findings);
   return findings;
 }

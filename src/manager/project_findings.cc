@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "model/cluster_state.h"
 #include "swarm/stacks/home.h"
@@ -25,23 +26,43 @@ const RecordedHome* find_settled_home(const StackHistory& history, WallTime now)
   return current->containers.size() < expected_count ? nullptr : current;
 }
 
+// Returns the last deployment that has changed the home or may still do so, or null.
+static const StackDeployment* find_last_deployment_at_home(const StackHistory& history) {
+  for (const StackDeployment& deployment : std::views::reverse(history.deployments))
+    if (deployment.is_open() || !deployment.home.verdicts.empty()) return &deployment;
+  return nullptr;
+}
+
+static bool has_left_unfinished(const StackDeployment& deployment, const std::string& service) {
+  const auto verdict = deployment.home.verdicts.find(service);
+  const HomeState state =
+      verdict == deployment.home.verdicts.end() ? HomeState::kWaiting : verdict->second.state;
+  const bool has_failed = deployment.result == DeploymentResult::kFailed || stacks::is_undo_stuck(deployment);
+  return has_failed && state != HomeState::kServing && !stacks::stays_down(deployment, service);
+}
+
 // The facts lack a container that has never started, and a finished command's container may be pruned.
-static std::optional<ContainerFacts> find_changed_container(const std::string& project,
-                                                            const RecordedHome& recorded,
+static bool lacks_container(const StackHistory& history, const HomeService& service, const NodeFacts& facts) {
+  const uint64_t count = std::ranges::count_if(facts.containers, [&](const ContainerFacts& container) {
+    return container.project == history.meta.id && container.service == service.name;
+  });
+  return count < service.replicas && facts.omitted_containers == 0 &&
+         !stacks::is_one_time_at_home(*history.current_home(), service);
+}
+
+static std::optional<ContainerFacts> find_changed_container(const StackHistory& history,
                                                             const HomeService& service,
                                                             const NodeFacts& facts) {
-  ContainerFacts changed;
-  changed.project = project;
-  changed.service = service.name;
-  uint64_t count = 0;
-  for (const ContainerFacts& container : facts.containers) {
-    if (container.project != project || container.service != service.name) continue;
-    ++count;
-    if (!std::ranges::binary_search(recorded.containers, container.id)) changed.id = container.id;
-  }
-  const bool lacks_container = count < service.replicas && facts.omitted_containers == 0 &&
-                               !stacks::is_one_time_at_home(recorded, service);
-  return lacks_container || !changed.id.empty() ? std::optional(std::move(changed)) : std::nullopt;
+  ContainerFacts changed{.project = history.meta.id, .service = service.name};
+  for (const ContainerFacts& container : facts.containers)
+    if (container.project == changed.project && container.service == service.name &&
+        !std::ranges::binary_search(history.current_home()->containers, container.id))
+      changed.id = container.id;
+  // An undo creates a stopped service's container without starting it.
+  const StackDeployment* last = find_last_deployment_at_home(history);
+  const bool was_started = !last || (!last->undo && !has_left_unfinished(*last, service.name));
+  const bool is_removed = was_started && lacks_container(history, service, facts);
+  return is_removed || !changed.id.empty() ? std::optional(std::move(changed)) : std::nullopt;
 }
 
 static std::optional<ContainerFacts> find_running_copy(const std::string& project,
@@ -70,10 +91,33 @@ void add_changed_containers(const Store& store, const ReportedFacts& facts, Wall
             {.node_id = at.meta.id, .node = display_name(at), .facts = std::move(*found)});
     };
     for (const HomeService& service : recorded->release.services)
-      add(*node, find_changed_container(project, *recorded, service, *reported));
+      add(*node, find_changed_container(history, service, *reported));
     for (const auto& [id, other] : store.nodes)
       if (&other != node && facts.of(id) && facts.is_current(id))
         add(other, find_running_copy(project, *recorded, *facts.of(id)));
+  }
+}
+
+void add_unstarted_containers(const Store& store, const ReportedFacts& facts, WallTime now,
+                              WorkloadFindings& findings) {
+  const size_t limit = findings.containers.size() + kMaxHomeServices;
+  for (const auto& [project, history] : store.stacks) {
+    const StackDeployment* last =
+        history.home && history.current_home() ? find_last_deployment_at_home(history) : nullptr;
+    if (!last || !has_elapsed(now, last->state_changed, kHomeFactsDelay)) continue;
+    const Node* node = stacks::find_home_node(store, *history.home);
+    const NodeFacts* reported = node ? facts.of(node->meta.id) : nullptr;
+    if (!reported || !facts.is_current(node->meta.id)) continue;
+    for (const HomeService& service : history.current_home()->release.services)
+      if (has_left_unfinished(*last, service.name) && lacks_container(history, service, *reported) &&
+          findings.containers.size() < limit)
+        findings.containers.push_back({.node_id = node->meta.id,
+                                       .node = display_name(*node),
+                                       .facts = {.name = project + "/" + service.name,
+                                                 .image = service.image,
+                                                 .project = project,
+                                                 .service = service.name,
+                                                 .status = ContainerStatus::kNotStarted}});
   }
 }
 

@@ -14,4 +14,12 @@ const RecordedHome* find_settled_home(const StackHistory& history, WallTime now)
 void add_changed_containers(const Store& store, const ReportedFacts& facts, WallTime now,
                             WorkloadFindings& findings);
 
+// Adds an entry for each service whose container is missing or was never started, because a deployment, an
+// undo or a rollback has failed. Nodes report neither. The entry has the status kNotStarted and no ID.
+void add_unstarted_containers(const Store& store, const ReportedFacts& facts, WallTime now,
+                              WorkloadFindings& findings);
+inline bool is_unstarted_service(const ContainerFacts& facts) {
+  return facts.status == ContainerStatus::kNotStarted && facts.id.empty();
+}
+
 }  // namespace panal

@@ -1,6 +1,7 @@
 #include "api/stacks/deployment_view.h"
 
 #include "api/access/gate.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/progress.h"
 #include "swarm/stacks/undo.h"
 #include "swarm/verdict/findings.h"
@@ -22,8 +23,9 @@ JsonObject deployment_json(const StackDeployment& deployment, const access::Righ
                  {"FailedTask", deployment.failure.task_id},
                  {"Output", may_read_logs ? deployment.failure.output.value_or("") : ""},
                  {"Warnings", json_array(deployment.warnings)},
-                 {"UndoError", deployment.undo_error}};
+                 {"UndoError", describe_undo_error(deployment)}};
   if (deployment.result != DeploymentResult::kNone) out["Result"] = name_of(deployment.result);
+  if (is_undo_stuck(deployment)) out["Result"] = name_of(DeploymentResult::kFailed);
   if (const auto& restored = deployment.current_plan().restored_revision) out["Restores"] = *restored;
   return out;
 }

@@ -1,5 +1,7 @@
 #include "swarm/stacks/home.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "swarm/transport.h"
@@ -65,7 +67,7 @@ const PriorService& find_prior_service(const HomeProgress& progress, const std::
 }
 
 bool stays_down(const StackDeployment& deployment, const std::string& service) {
-  return deployment.undo &&
+  return deployment.undo && deployment.home.prior &&
          find_prior_service(deployment.home, service).condition == PriorService::Condition::kStopped;
 }
 
@@ -112,6 +114,24 @@ HomeRun make_restore_run(const StackHistory& history, const StackDeployment& dep
   return {.action = HomeAction::kRestore,
           .services = list_services_not_in(target, nothing),
           .obsolete = list_services_not_in(history.current_home(), target ? target->release : nothing)};
+}
+
+std::vector<const HomeRun*> list_failed_attempts(const StackDeployment& deployment) {
+  std::vector<const HomeRun*> attempts;
+  for (const HomeRun& run : deployment.home.runs) {
+    if (!attempts.empty() && attempts.back()->action != run.action) attempts.clear();
+    if (!deployment.undo || run.action < HomeAction::kRestore || !run.has_ended()) continue;
+    run.error.empty() ? attempts.clear() : attempts.push_back(&run);
+  }
+  return attempts;
+}
+
+bool is_undo_stuck(const StackDeployment& deployment) { return list_failed_attempts(deployment).size() > 1; }
+
+std::string describe_undo_error(const StackDeployment& deployment) {
+  if (!is_undo_stuck(deployment)) return deployment.undo_error;
+  return fmt::format("{}; it is repeated for up to {} minutes",
+                     list_failed_attempts(deployment).back()->error, kUndoRetryPeriod.count());
 }
 
 std::string name_open_run(const StackDeployment& deployment) {

@@ -5,6 +5,9 @@
 
 namespace panal::stacks {
 
+// The leader repeats an undo's order for this long after its first error.
+constexpr std::chrono::minutes kUndoRetryPeriod(10);
+
 ProjectHome make_project_home(const Node& node);
 // Returns null if the machine is not in the swarm.
 const Node* find_home_node(const Store& store, const ProjectHome& home);
@@ -35,6 +38,13 @@ std::vector<std::string> find_obsolete_at_home(const StackHistory& history,
                                                const StackDeployment& deployment);
 // Returns the run that takes the home to the revision of a rollback, or to the base of an undo.
 HomeRun make_restore_run(const StackHistory& history, const StackDeployment& deployment);
+
+// Returns the attempts at an undo's last order that have ended with an error, or none once it has worked.
+std::vector<const HomeRun*> list_failed_attempts(const StackDeployment& deployment);
+// Whether the undo has failed twice, and is still repeated. Users then see the deployment as failed.
+bool is_undo_stuck(const StackDeployment& deployment);
+// Returns why the undo has failed or is stuck, or an empty string.
+std::string describe_undo_error(const StackDeployment& deployment);
 
 // Identifies the open run. Returns an empty string if there is none.
 std::string name_open_run(const StackDeployment& deployment);

@@ -9,6 +9,8 @@
 
 namespace panal::stacks {
 
+static constexpr Duration kMaxUndoRetryDelay = 30s;
+
 Command HomeTurn::store_progress(HomeProgress progress) const {
   Command command = move_deployment(input_.context, input_.history.meta.id, deployment_, deployment_.state);
   command.transition->home = std::move(progress);
@@ -21,7 +23,6 @@ std::optional<Command> HomeTurn::observe() {
   if (!deployment_.is_active() || !deployment_.current_plan().home) return std::nullopt;
   const Store& store = input_.context.store;
   const Node* node = find_home_node(store, *history.home);
-  has_left_swarm_ = !node;
   const Result<HomeResponse> absence = fail(Code::kNotFound, "it is no longer in the swarm");
   const std::string key = fmt::format("{}/{}/{}", deployment_.id, deployment_.home.runs.size(), is_awaited());
   const Result<HomeResponse>* response =
@@ -30,9 +31,15 @@ std::optional<Command> HomeTurn::observe() {
            : &absence;
   if (!response) return Command();
   if (!*response) error_ = response->error();
+  if (*response)
+    for (const HomeContainer& container : (*response)->containers)
+      if (const ContainerStatus status = container.facts.status;
+          status != ContainerStatus::kNotStarted && status != ContainerStatus::kStopped)
+        started_.insert(container.facts.service);
+  is_refused_ = !node || (error_ && error_->code == Code::kForbidden);
+  is_lost_ = is_refused_ || !is_node_serving(*node);
 
-  const bool is_lost = !node || !is_node_serving(*node) || (error_ && error_->code == Code::kForbidden);
-  const HomeSilence silence = is_lost ? HomeSilence::kLasting : HomeSilence::kTransient;
+  const HomeSilence silence = is_lost_ ? HomeSilence::kLasting : HomeSilence::kTransient;
   auto [progress, left_down] = *response
                                    ? observe_home(history, deployment_, **response, input_.context.now)
                                    : HomeObservation{observe_silent_home(history, deployment_, silence)};
@@ -45,7 +52,8 @@ std::optional<Command> HomeTurn::observe() {
   if (!is_undone) return command;
 
   const HomeResult& result = *(*response)->result;
-  if (!result.output.empty()) command.transition->failure.output = result.output;
+  if (!result.output.empty() && list_failed_attempts(deployment_).empty())
+    command.transition->failure.output = result.output;
   if (result.error.empty() && !left_down.empty())
     command.transition->warnings = {"these services did not run before the deployment, and stay down: " +
                                     join(left_down, ", ")};
@@ -60,8 +68,7 @@ Command HomeTurn::wait() {
     if (verdict.state == HomeState::kJob || verdict.state == HomeState::kStarting)
       judgment = to_judgment(scope_home_service(input_.history, service), verdict);
   judgment = judge_.with_deadlines(std::move(judgment), /*service=*/"");
-  const bool is_refused = has_left_swarm_ || (error_ && error_->code == Code::kForbidden);
-  if (!judgment.has_failed() && !is_refused) return {};
+  if (!judgment.has_failed() && !is_refused_) return {};
 
   // An undo awaits a running job, so its verdict must stay.
   const HomeRun* run = deployment_.home.open_run();
@@ -89,8 +96,29 @@ Command HomeTurn::begin(HomeRun run, std::vector<std::string> warnings) const {
   return command;
 }
 
+// The cause of an error may pass, as with a full disk. A later deployment takes over instead.
+std::optional<Command> HomeTurn::repeat_undo(const Decision& decision) const {
+  const WallTime now = input_.context.now;
+  const std::vector<const HomeRun*> attempts = list_failed_attempts(deployment_);
+  if (attempts.empty() || !input_.history.queue.empty() ||
+      has_elapsed(now, attempts.front()->ended, kUndoRetryPeriod))
+    return std::nullopt;
+  // The first error of a silent home is the leader's own, after a long wait.
+  if (error_ && (is_lost_ || attempts.size() == 1)) return std::nullopt;
+
+  // Only an earlier version that has run can have refused the newer one's data.
+  const HomeRun& last = *attempts.back();
+  const auto has_run = [this](const std::string& service) { return started_.contains(service); };
+  if (last.action == HomeAction::kRestore && std::ranges::any_of(decision.returning_at_home, has_run))
+    return std::nullopt;
+  const Duration delay =
+      std::min<Duration>(1s * (1 << std::min<size_t>(attempts.size(), 5)), kMaxUndoRetryDelay);
+  return has_elapsed(now, last.ended, delay) ? begin({last.action, last.services, last.obsolete}) : Command();
+}
+
 std::optional<Command> HomeTurn::finish(Decision& decision) const {
   if (!deployment_.is_active() || !deployment_.current_plan().home) return std::nullopt;
+  if (std::optional<Command> repetition = repeat_undo(decision)) return repetition;
   if (!decision.returning_at_home.empty()) {
     const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn);
     if (!run) return begin({HomeAction::kReturn, decision.returning_at_home});

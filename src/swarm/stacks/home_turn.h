@@ -23,20 +23,22 @@ class HomeTurn {
 
   // The run ends any that is still open.
   Command begin(HomeRun run, std::vector<std::string> warnings = {}) const;
-  // Returns the start of the run that the decision calls for, unless that has ended. Adds its error to the
-  // decision.
+  // Returns the start of the run that the decision calls for, unless that has ended, or an empty command
+  // before a repetition. Adds its error to the decision.
   std::optional<Command> finish(Decision& decision) const;
   // Returns the names in the stack of the services that have returned to their newer versions.
   std::vector<std::string> list_returned_services() const;
 
  private:
   Command store_progress(HomeProgress progress) const;
+  std::optional<Command> repeat_undo(const Decision& decision) const;
 
   const TurnInput& input_;
   const StackDeployment& deployment_;
   DeploymentJudge& judge_;
-  std::optional<Error> error_;  // of the last poll
-  bool has_left_swarm_ = false;
+  std::optional<Error> error_;     // of the last poll
+  std::set<std::string> started_;  // the services with a container that has been started, in that poll
+  bool is_refused_ = false, is_lost_ = false;
 };
 
 }  // namespace panal::stacks

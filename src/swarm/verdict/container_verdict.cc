@@ -45,7 +45,10 @@ static void decide_on_container(const ContainerFacts& container, WorkloadVerdict
   if (status == ContainerStatus::kStopped || status == ContainerStatus::kPaused) return;
   if (status == ContainerStatus::kNotStarted) {
     if (should_keep_running)
-      set_failing(WorkloadReason::kNotStarted, "it cannot start: " + container.start_error);
+      set_failing(WorkloadReason::kNotStarted,
+                  container.start_error.empty()
+                      ? "a failed deployment has left it without a started container"
+                      : "it cannot start: " + container.start_error);
   } else if (status == ContainerStatus::kExited) {
     verdict.exit_code = container.exit_code;
     if (should_keep_running && container.exit_code != 0)

@@ -136,6 +136,8 @@ class HomeMachine::Client {
       if (const ComposeContainer* current = machine_.find(service); current && current->image == image)
         continue;
       CO_TRYV(co_await stop(service));
+      if (machine_.random_.chance(0.5)) machine_.containers_.erase(service);
+      CO_TRYV(check_disk());
       machine_.create(service, image);
     }
     CO_TRYV(co_await start_all(order_.services));
@@ -156,6 +158,11 @@ class HomeMachine::Client {
   }
   bool stays_stopped(const std::string& service) const {
     return is_undo() && machine_.found_.at(service) == ContainerStatus::kStopped;
+  }
+
+  Result<> check_disk() const {
+    if (machine_.world_.now() >= machine_.disk_full_until_) return {};
+    return fail(Code::kInternal, "no space left on device");
   }
 
   Task<Result<>> pause(Duration duration) {
@@ -209,6 +216,7 @@ class HomeMachine::Client {
       if (machine_.find(service)->is_up) continue;
 
       CO_TRYV(co_await work(100ms));
+      CO_TRYV(check_disk());
       ComposeContainer& container = machine_.containers_.at(service);
       if (!sim::can_start(container.image)) {
         container.status = ContainerStatus::kNotStarted;

@@ -40,6 +40,8 @@ class HomeMachine {
   void remove_by_hand(const std::string& service) { containers_.erase(service); }
   // The client of 0.22.1 starts every service in an undo.
   void use_earlier_client() { has_earlier_client_ = true; }
+  // The client can then neither create nor start a container.
+  void fill_disk(Duration duration) { disk_full_until_ = world_.now() + duration; }
   void lose_power();
   // Applies the restart policies after a power loss.
   void boot();
@@ -65,6 +67,7 @@ class HomeMachine {
   char data_format_ = '0';  // of the database
   int running_clients_ = 0;
   bool has_earlier_client_ = false;
+  MonoTime disk_full_until_;
   // The client's ledger.
   std::string deployment_;
   MonoTime deployment_begun_;

@@ -5,6 +5,7 @@
 // - After a success or a verified undo, the containers and tasks of that release serve, no others remain, and
 //   the history names the same images.
 // - An undo starts no service that a person has stopped or removed, and its warning names those.
+// - An undo outlasts a disk that is full for minutes, and lets a later deployment pass.
 // - The home never carries out an order after a later one, and no service starts before its dependencies.
 // - No rollback or undo runs a finished command, and a deployment removes an obsolete service only if it
 //   succeeds.

@@ -64,6 +64,7 @@ class ProjectTrial {
     if (roll < 171 && home_.node.role() == NodeRole::kWorker) return remove_home_node();
     if (roll == 171) return lose_home();
     if (roll < 186) return undo_while_down();
+    if (roll < 196) return fill_disk();
     deploy(next_release(), {kSucceeded});
   }
 
@@ -156,6 +157,28 @@ class ProjectTrial {
     checker_.stopped = checker_.removed = {};
     if (can_continue()) repair();
     has_ended_ = is_started_again;
+  }
+
+  void fill_disk() {
+    const uint64_t roll = random_.below(10);
+    const bool lasts = roll < 4, has_successor = roll < 3;
+    note(has_successor ? "a deployment follows a full disk"
+         : lasts       ? "the disk stays full"
+                       : "the disk is full for a while");
+    const ProjectClient& first = *submit(next_release(), {kSucceeded, kRestored}).client;
+    if (lasts) checker_.allow_any_result();
+    world_.run_for(random_.between(Duration(0s), Duration(1s)));
+    home_.machine.fill_disk(lasts ? 24h : random_.between(Duration(1s), Duration(100s)));
+    if (has_successor) {
+      world_.run_for(random_.between(Duration(20s), Duration(60s)));
+      submit(next_release(), {kSucceeded, kRestored, kFailed});
+      if (!world_.run_until([&first] { return !first.find_deployment()->is_open(); }, 20s))
+        world_.violate("projects: an undo that is repeated delays a later deployment");
+      home_.machine.fill_disk(0s);
+    }
+    end_round();
+    home_.machine.fill_disk(0s);
+    if (lasts && can_continue()) repair();
   }
 
   void queue_releases() {

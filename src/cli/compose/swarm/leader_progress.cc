@@ -52,7 +52,7 @@ class LeaderProgress {
     else
       lines_.erase();
     for (const std::string& warning : deployment.warnings) options_.warn(escape_control_characters(warning));
-    if (is_only_written) return Outcome{};
+    if (is_only_written && !is_undo_repeated(deployment)) return Outcome{};
     return report_outcome(client_, stack_, deployment, failures_.lines(), options_);
   }
 
@@ -148,7 +148,7 @@ class LeaderProgress {
     if (std::exchange(applied_steps_, deployment.applied_steps) != deployment.applied_steps) last_step_ = now;
     report_steps(deployment);
     if (is_atomic() && deployment.state != DeploymentState::kSucceeded) failures_.poll();
-    if (!deployment.is_open()) return false;
+    if (!deployment.is_open() || is_undo_repeated(deployment)) return false;
 
     const bool is_applied = deployment.state == DeploymentState::kApplied ||
                             (is_atomic() && deployment.state == DeploymentState::kWatching &&

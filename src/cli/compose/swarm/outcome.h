@@ -16,6 +16,11 @@ struct Outcome {
   bool is_judged = false;  // Otherwise, the services are only written, and may not work.
 };
 
+// Whether the leader keeps repeating an undo that has failed. No client waits for that.
+inline bool is_undo_repeated(const client::DeploymentInfo& deployment) {
+  return deployment.is_active() && deployment.result == DeploymentResult::kFailed;
+}
+
 // Reports a deployment that has ended, and informs the swarm that a failure has reached its user. `failures`
 // describes the failed tasks that the client has seen.
 Result<Outcome> report_outcome(const client::Client& client, const std::string& stack,

@@ -1,5 +1,7 @@
 #include "cli/compose/swarm/rollback.h"
 
+#include <algorithm>
+
 #include "cli/compose/swarm/leader_progress.h"
 #include "cli/compose/swarm/single_writes.h"
 
@@ -10,8 +12,12 @@ static Result<client::StackApi::Rollback> request_rollback(const client::Client&
                                                            const std::string& revision,
                                                            const DeployOptions& options) {
   Turn turn(client, stack, options);
-  // The default target may change during a wait, so a busy stack refuses such a rollback.
-  if (!revision.empty()) TRYV(turn.wait());
+  // The default target may change during a wait, so a busy stack refuses such a rollback. An undo that is
+  // repeated has written its revision, and gives way at once.
+  // If this read fails, the request reports the reason.
+  const auto deployments = client::StackApi(client, stack).deployments().value_or(std::nullopt);
+  if (!revision.empty() || (deployments && std::ranges::any_of(*deployments, is_undo_repeated)))
+    TRYV(turn.wait());
   TRYV(check_is_not_cancelled(options));
   TRY(auto rollback, client::StackApi(client, stack)
                          .roll_back({.revision = revision,
