@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/stacks/deployment.h"
-#include "swarm/stacks/home_judge.h"
+#include "swarm/stacks/home_progress.h"
 
 namespace panal::stacks {
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/check.h"
 #include "model/cluster_state.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
@@ -17,8 +16,8 @@ namespace panal::stacks {
 
 namespace {
 
-// A new service may exit a few times while a service that it needs is starting.
-constexpr uint64_t kMaxEarlyFailures = 3;
+using Stage = Evidence::Stage;
+using Finding = Evidence::Finding;
 
 // Whether the task has exited with code 0, although the swarm would replace it at once.
 bool has_quit(const Service& service, const ClusterTask& task) {
@@ -41,236 +40,161 @@ std::string describe_exit(const ClusterTask& task) {
                                 : "a task exited with code 0, but is meant to keep running";
 }
 
-class ServiceTrial {
+// Reads the evidence of a swarm service.
+class TaskReader {
  public:
-  ServiceTrial(const Store& store, const Service& service, const TaskReports& reports, Goal goal,
-               WallTime since, WallTime now)
+  TaskReader(const Store& store, const Service& service, const TaskReports& reports, WallTime since,
+             WallTime now)
       : store_(store),
         service_(service),
-        goal_(goal),
-        reports_{goal == Goal::kStart || goal == Goal::kFinish ? ServicePorts{} : reports.ports,
-                 reports.has_unconfirmed_task},
-        since_(since),
+        reports_(reports),
         now_(now),
         monitor_(clamped_duration(effective_update_config(service).monitor)),
-        verdict_(judge_service(store, service, reports_.ports, now)),
+        verdict_(judge_service(store, service, reports.ports, now)),
         workload_(verdict_.workload) {
-    for (const SlotState& slot : verdict_.slots) ++slots_[find_evidence(slot)];
-    count_early_exits();
+    count_early_exits(since);
   }
 
-  Judgment judge() const {
-    Judgment judgment = find_certain_failure().value_or(Judgment{});
-    if (!judgment.has_failed()) judgment = has_evidence() ? verified() : describe_wait();
-    const bool has_fault =
-        workload_.state == WorkloadState::kFailing || workload_.state == WorkloadState::kWaiting;
-    judgment.is_down = judgment.has_failed() || (judgment.is_open() && has_fault);
-    return judgment;
+  bool has_fault() const {
+    return workload_.state == WorkloadState::kFailing || workload_.state == WorkloadState::kWaiting;
+  }
+
+  Evidence read() const {
+    Evidence seen{workload_.name, "task", "converged", workload_.desired};
+    for (const SlotState& slot : verdict_.slots) {
+      if (*seen.stages.insert(find_stage(slot)) == Stage::kFinished)
+        seen.finished_task_id = slot.newest->meta.id;
+      if (slot.running) seen.monitor_end = std::max(seen.monitor_end, slot.running->started_at + monitor_);
+    }
+    seen.is_running = verdict_.running > verdict_.outdated;
+    seen.ports = reports_.ports;
+    if (!is_job(service_.spec.mode))
+      seen.job = "waiting for it to finish; a server needs the restart condition any";
+    seen.fault = find_fault();
+    seen.wait = find_wait(seen);
+    if (early_exits_ >= kMaxEarlyExits) {
+      const ClusterTask* last = find_last_exit(store_, service_, WallTime{});
+      seen.crash_loop = {"its tasks fail: " + describe_exit(*last), last->meta.id, kIsNotRunning};
+    }
+
+    if (is_job(service_.spec.mode)) {
+      seen.success = "job complete";
+      seen.desired = 0;  // The history may no longer have its tasks.
+      seen.is_settled = workload_.state == WorkloadState::kStopped;
+    } else if (service_.spec.mode == ServiceMode::kGlobal && verdict_.slots.empty()) {
+      seen.success = "no tasks, because no node is eligible";
+      seen.desired = 0;
+      seen.is_settled = !has_eligible_node(store_, service_.spec.task);
+    } else {
+      const bool is_reported = reports_.ports.unreported_tasks == 0 && !reports_.has_unconfirmed_task;
+      seen.is_settled = is_reported && !has_fault() && !is_rollout_active(service_);
+    }
+    return seen;
   }
 
  private:
-  // What the current spec has shown in one slot.
-  enum class Evidence { kNone, kStarted, kServing, kFinished };
+  static constexpr std::string_view kIsNotRunning = " is not running";
 
-  Evidence find_evidence(const SlotState& slot) const {
+  Stage find_stage(const SlotState& slot) const {
     const ClusterTask& task = slot.running ? *slot.running : *slot.newest;
-    if (slot.fault || !is_current_task(service_, task)) return Evidence::kNone;
-    if (has_task_finished(task) && may_finish(service_.spec)) return Evidence::kFinished;
-    if (slot.is_resting) return Evidence::kServing;  // It runs periodically, by means of its restart delay.
-    if (!slot.running || !is_running_healthy(task)) return Evidence::kNone;
-    return has_elapsed(now_, task.started_at, monitor_) ? Evidence::kServing : Evidence::kStarted;
+    if (slot.fault || !is_current_task(service_, task)) return Stage::kNone;
+    if (has_task_finished(task) && may_finish(service_.spec)) return Stage::kFinished;
+    if (slot.is_resting) return Stage::kServing;  // It runs periodically, by means of its restart delay.
+    if (!slot.running || !is_running_healthy(task)) return Stage::kNone;
+    return has_elapsed(now_, task.started_at, monitor_) ? Stage::kServing : Stage::kStarted;
   }
 
-  uint64_t count(Evidence evidence) const { return slots_.contains(evidence) ? slots_.at(evidence) : 0; }
-
-  uint64_t count_sufficient_slots() const {
-    switch (goal_) {
-      case Goal::kStart:
-        return count(Evidence::kStarted) + count(Evidence::kServing) + count(Evidence::kFinished);
-      case Goal::kServe:
-        return count(Evidence::kServing);
-      case Goal::kFinish:
-        return count(Evidence::kFinished);
-      case Goal::kServeOrFinish:
-        return count(Evidence::kServing) + count(Evidence::kFinished);
-    }
-    return 0;
-  }
-
-  void count_early_exits() {
+  void count_early_exits(WallTime since) {
     std::map<std::string, uint64_t> quits_by_slot;
     for (const std::string& id : store_.indexes.tasks_by_service(service_.meta.id)) {
       const ClusterTask& task = *store_.task(id);
-      if (!is_current_task(service_, task) || std::max(task.meta.created, task.started_at) < since_) continue;
-      const bool is_early = has_quit(service_, task) && !ran_longer_than(task, monitor_.count());
-      keeps_exiting_ |= has_self_terminated(task) && task.attempt + 1 >= kMaxEarlyFailures;
+      if (!is_current_task(service_, task) || std::max(task.meta.created, task.started_at) < since) continue;
+      keeps_exiting_ |= has_self_terminated(task) && task.attempt + 1 >= kMaxEarlyExits;
       if (has_task_failed(&task)) early_exits_ = std::max(early_exits_, task.failures + 1);
-      if (!is_early) continue;
+      if (!has_quit(service_, task) || ran_longer_than(task, monitor_.count())) continue;
       const uint64_t quits = ++quits_by_slot[task.slot == 0 ? task.node_id : std::to_string(task.slot)];
       // The history may be too short to hold them all.
-      const uint64_t attempts = service_.meta.created >= since_ ? task.attempt + 1 : 0;
+      const uint64_t attempts = service_.meta.created >= since ? task.attempt + 1 : 0;
       early_exits_ = std::max({early_exits_, quits, attempts});
     }
   }
 
-  // A closed port counts if a route needs it, or if more than a slow start suggests that it stays closed.
-  bool lacks_required_port() const {
-    const ServicePorts& ports = reports_.ports;
-    return ports.fault && (ports.fault->is_suspect || !ports.routes.empty());
-  }
-
-  bool has_no_eligible_node() const {
-    return service_.spec.mode == ServiceMode::kGlobal && verdict_.slots.empty() &&
-           !has_eligible_node(store_, service_.spec.task);
-  }
-
-  // ---- Failed
-
-  Judgment failed(DeploymentFailure failure) const {
-    return {.verdict = Judgment::Verdict::kFailed, .status = "failed", .failure = std::move(failure)};
-  }
-  DeploymentFailure because(const std::string& reason, const std::string& task_id = "") const {
-    return {"service " + workload_.name + ": " + reason, workload_.name, task_id};
-  }
-  Judgment failed_to_run(const std::string& reason, const std::string& task_id = "") const {
-    return failed(
-        {fmt::format("service {} is not running: {}", workload_.name, reason), workload_.name, task_id});
-  }
-
-  std::optional<Judgment> find_certain_failure() const {
-    if (verdict_.update.is_paused)
-      return failed(
-          describe_service_failure(store_, service_, service_.update->message, service_.update->started));
-    if (reports_.ports.is_failing())
-      return failed(because(describe_port_fault(*reports_.ports.fault, "task"), reports_.ports.task_id));
-    if (workload_.reason == WorkloadReason::kPaused)
-      return failed(because(workload_.message, workload_.task_id));
-
+  std::optional<Finding> find_fault() const {
+    if (verdict_.update.is_paused) {
+      const ClusterTask* last = find_last_exit(store_, service_, service_.update->started);
+      if (!last) return Finding{service_.update->message};
+      return Finding{service_.update->message + ": " + describe_exit(*last), last->meta.id};
+    }
+    if (workload_.reason == WorkloadReason::kPaused) return Finding{workload_.message, workload_.task_id};
     for (const SlotState& slot : verdict_.slots) {
       const ClusterTask& task = *slot.newest;
-      if (find_evidence(slot) == Evidence::kFinished) {
-        if (goal_ != Goal::kServe) continue;
-        return failed(
-            because("its tasks have exited with code 0, whereas the previous ones kept running; a one-time "
-                    "command needs the mode replicated-job",
-                    task.meta.id));
-      }
-      if (is_current_task(service_, task) && has_self_terminated(task) &&
-          !next_restart(service_.spec.task.restart, task))
-        return failed_to_run(
-            has_task_failed(&task)    ? "a task has failed and will not be restarted: " + task.status.error
-            : has_task_finished(task) ? "a task has exited with code 0 and will not be restarted"
-                                      : "a task's container was stopped and will not be restarted",
-            task.meta.id);
+      if (find_stage(slot) == Stage::kFinished || !is_current_task(service_, task)) continue;
+      if (has_self_terminated(task) && !next_restart(service_.spec.task.restart, task))
+        return Finding{has_task_failed(&task)
+                           ? "a task has failed and will not be restarted: " + task.status.error
+                       : has_task_finished(task) ? "a task has exited with code 0 and will not be restarted"
+                                                 : "a task's container was stopped and will not be restarted",
+                       task.meta.id, kIsNotRunning};
     }
-    if (early_exits_ < kMaxEarlyFailures || has_evidence()) return std::nullopt;
-    const ClusterTask* last = find_last_exit(store_, service_, WallTime{});
-    return failed_to_run("its tasks fail: " + describe_exit(*last), last->meta.id);
+    return std::nullopt;
   }
 
-  // ---- Verified
-
-  bool has_evidence() const {
-    if (is_job(service_.spec.mode)) return workload_.state == WorkloadState::kStopped;
-    if (has_no_eligible_node()) return true;
-    const bool is_sound =
-        workload_.state != WorkloadState::kFailing && workload_.state != WorkloadState::kWaiting;
-    const bool is_reported = reports_.ports.unreported_tasks == 0 && !reports_.has_unconfirmed_task;
-    const bool has_slots = service_.spec.mode != ServiceMode::kGlobal || !verdict_.slots.empty();
-    return is_sound && has_slots && count_sufficient_slots() >= workload_.desired &&
-           !is_rollout_active(service_) && is_reported && !lacks_required_port();
+  Finding await(Awaiting awaiting, std::string text, WallTime time = {}) const {
+    const char* predicate = awaiting == Awaiting::kPlacement ? " cannot be scheduled" : "";
+    return {std::move(text), workload_.task_id, predicate, awaiting, time};
   }
 
-  Judgment verified() const {
-    const bool is_a_job = is_job(service_.spec.mode);
-    return {.verdict = Judgment::Verdict::kVerified,
-            .status = is_a_job                 ? "job complete"
-                      : has_no_eligible_node() ? "no tasks, because no node is eligible"
-                                               : "converged",
-            .has_finished = is_a_job || (count(Evidence::kFinished) > 0 && verdict_.running == 0)};
-  }
-
-  // ---- Open
-
-  Judgment open(Awaiting awaiting, const std::string& status, WallTime time = {}) const {
-    return {
-        .status = status, .failure = because(status, workload_.task_id), .awaiting = awaiting, .time = time};
-  }
-
-  std::optional<Judgment> find_placement_wait() const {
+  std::optional<Finding> find_placement_wait() const {
     const auto lacks_place = [](WaitReason reason) {
       return reason != WaitReason::kNone && reason != WaitReason::kVolume &&
              reason != WaitReason::kPreviousTask;
     };
-    std::optional<Judgment> wait;
+    std::optional<Finding> wait;
     // With the order stop-first, the leader creates no task that it cannot place.
     if (is_rollout_active(service_) && lacks_place(service_.update->wait.reason))
-      wait = open(Awaiting::kPlacement, service_.update->wait.message, service_.meta.updated + monitor_);
+      wait = await(Awaiting::kPlacement, service_.update->wait.message, service_.meta.updated + monitor_);
     for (const SlotState& slot : verdict_.slots)
       if (const TaskStatus& status = slot.newest->status;
           should_run(*slot.newest) && status.state < TaskState::kStarting && lacks_place(status.wait_reason))
-        wait = open(Awaiting::kPlacement, status.error.empty() ? status.message : status.error, status.time);
-    if (wait)
-      wait->failure.message = fmt::format("service {} cannot be scheduled: {}", workload_.name, wait->status);
+        wait = await(Awaiting::kPlacement, status.error.empty() ? status.message : status.error, status.time);
     return wait;
   }
 
-  bool is_room_being_made() const {
-    const auto is_stopping = [this](const ClusterTask* task) { return is_in_stop_grace(*task, now_); };
-    return std::ranges::any_of(find_departing_tasks(store_), is_stopping);
-  }
-
-  std::string describe_state() const {
-    if (!workload_.message.empty()) return workload_.message;
-    return fmt::format("{} of {} tasks running{}", workload_.working, workload_.desired,
-                       is_rollout_active(service_) ? ", updating" : "");
-  }
-
-  WallTime find_monitor_end() const {
-    WallTime end;
-    for (const SlotState& slot : verdict_.slots)
-      if (slot.running) end = std::max(end, slot.running->started_at + monitor_);
-    return end;
-  }
-
   // The first row that applies decides.
-  Judgment describe_wait() const {
-    const bool has_fault =
-        workload_.state == WorkloadState::kFailing || workload_.state == WorkloadState::kWaiting;
+  std::optional<Finding> find_wait(const Evidence& seen) const {
+    using enum Awaiting;
+    const std::string state =
+        !workload_.message.empty()
+            ? workload_.message
+            : fmt::format("{} of {} tasks running{}", workload_.working, workload_.desired,
+                          is_rollout_active(service_) ? ", updating" : "");
+    const auto is_stopping = [this](const ClusterTask* task) { return is_in_stop_grace(*task, now_); };
+    const bool is_room_being_made =
+        has_fault() && std::ranges::any_of(find_departing_tasks(store_), is_stopping);
     const bool have_all_started =
-        count(Evidence::kNone) == 0 && !has_fault && verdict_.slots.size() >= workload_.desired;
+        !seen.stages.contains(Stage::kNone) && !has_fault() && seen.stages.size() >= workload_.desired;
     const bool is_recovering = verdict_.running >= workload_.desired && verdict_.outdated == 0 &&
                                workload_.state == WorkloadState::kFailing;
-    if (goal_ == Goal::kFinish && verdict_.running > verdict_.outdated)
-      return open(Awaiting::kJob, is_job(service_.spec.mode)
-                                      ? "job running"
-                                      : "waiting for it to finish; a server needs the restart condition any");
-    if (lacks_required_port())
-      return open(Awaiting::kEvidence, describe_port_fault(*reports_.ports.fault, "task"));
-    if (reports_.has_unconfirmed_task) return open(Awaiting::kEvidence, kUnconfirmedTaskMessage);
-    if (keeps_exiting_ && !have_all_started) return open(Awaiting::kRecovery, "its tasks keep exiting");
-    if (has_task_in_progress(store_, service_, now_) || (has_fault && is_room_being_made()))
-      return open(Awaiting::kProgress, describe_state());
-    if (std::optional<Judgment> wait = find_placement_wait()) return *wait;
-    if (has_fault) return open(is_recovering ? Awaiting::kProgress : Awaiting::kRecovery, describe_state());
-    if (have_all_started && count(Evidence::kStarted) > 0)
-      return open(keeps_exiting_ ? Awaiting::kEvidence : Awaiting::kMonitor,
-                  "verifying that the tasks are stable", find_monitor_end());
+    if (reports_.has_unconfirmed_task) return await(kEvidence, kUnconfirmedTaskMessage);
+    if (keeps_exiting_ && !have_all_started) return await(kRecovery, "its tasks keep exiting");
+    if (has_task_in_progress(store_, service_, now_) || is_room_being_made) return await(kProgress, state);
+    if (std::optional<Finding> wait = find_placement_wait()) return wait;
+    if (has_fault()) return await(is_recovering ? kProgress : kRecovery, state);
+    if (have_all_started && seen.stages.contains(Stage::kStarted))
+      return keeps_exiting_ ? std::optional(await(kEvidence, "verifying that the tasks are stable"))
+                            : std::nullopt;
     if (reports_.ports.unreported_tasks > 0)
-      return open(Awaiting::kEvidence, "a node has not reported the ports of its task");
-    // The verdict gives a start that takes too long a fault.
-    return open(Awaiting::kProgress, describe_state());
+      return await(kEvidence, "a node has not reported the ports of its task");
+    return await(kProgress, state);  // The verdict gives a start that takes too long a fault.
   }
 
   const Store& store_;
   const Service& service_;
-  const Goal goal_;
-  const TaskReports reports_;
-  const WallTime since_, now_;
+  const TaskReports& reports_;
+  const WallTime now_;
   const Duration monitor_;
   const ServiceVerdict verdict_;
   const WorkloadVerdict& workload_;
-  std::map<Evidence, uint64_t> slots_;
   uint64_t early_exits_ = 0;    // the most consecutive failures or early exits in one slot
   bool keeps_exiting_ = false;  // The starts of further tasks are no progress.
 };
@@ -303,14 +227,59 @@ Goal choose_goal(const Store& store, const Service& service, const std::set<std:
   return !last ? Goal::kServeOrFinish : last->has_finished ? Goal::kFinish : Goal::kServe;
 }
 
-Judgment judge(const Store& store, const Service& service, const TaskReports& reports, Goal goal,
-               WallTime since, WallTime now) {
+// The first row that applies decides.
+Judgment judge(const Evidence& seen, Goal goal) {
+  using enum Judgment::Verdict;
+  const auto conclude = [&seen](Judgment::Verdict verdict, const Finding& finding) {
+    const std::string message =
+        fmt::format("service {}{}: {}", seen.service, finding.predicate, finding.text);
+    return Judgment{
+        verdict, finding.text, {message, seen.service, finding.task_id}, finding.awaiting, finding.time};
+  };
+  const bool are_tasks = seen.noun == "task";
+  const uint64_t finished = seen.stages.count(Stage::kFinished);
+  const uint64_t sufficient = finished + (goal == Goal::kFinish ? 0 : seen.stages.count(Stage::kServing)) +
+                              (goal == Goal::kStart ? seen.stages.count(Stage::kStarted) : 0);
+  // A closed port counts if a route needs it, or if more than a slow start suggests that it stays closed.
+  const std::optional<PortFault>& port = seen.ports.fault;
+  const bool lacks_port = port && (port->is_suspect || !seen.ports.routes.empty());
+  const Finding closed{port ? describe_port_fault(*port, seen.noun) : "", seen.ports.task_id, "",
+                       Awaiting::kEvidence};
+
+  if (seen.fault) return conclude(kFailed, *seen.fault);
+  if (seen.ports.is_failing()) return conclude(kFailed, closed);
+  if (goal == Goal::kServe && finished > 0)
+    return conclude(
+        kFailed, {are_tasks ? "its tasks have exited with code 0, whereas the previous ones kept running; a "
+                              "one-time command needs the mode replicated-job"
+                            : "its container has exited with code 0, whereas the previous one kept running",
+                  seen.finished_task_id});
+  if (sufficient >= seen.desired && seen.is_settled && !lacks_port)
+    return {.verdict = kVerified,
+            .status = std::string(seen.success),
+            .has_finished = finished > 0 && !seen.is_running};
+  if (seen.crash_loop) return conclude(kFailed, *seen.crash_loop);
+  if (goal == Goal::kFinish && seen.is_running)
+    return conclude(kOpen, {std::string(seen.job), "", "", Awaiting::kJob});
+  if (lacks_port) return conclude(kOpen, closed);
+  if (seen.wait) return conclude(kOpen, *seen.wait);
+  return conclude(kOpen, {fmt::format("verifying that the {}s are stable", seen.noun), "", "",
+                          Awaiting::kMonitor, seen.monitor_end});
+}
+
+Judgment judge(const Store& store, const Service& service, TaskReports reports, Goal goal, WallTime since,
+               WallTime now) {
   if (has_schedule(service.spec)) return {.verdict = Judgment::Verdict::kVerified, .status = "scheduled"};
-  if (is_run_withheld(service) || (is_job(service.spec.mode) && service.last_run == WallTime{}))
+  const bool is_a_job = is_job(service.spec.mode);
+  if (is_run_withheld(service) || (is_a_job && service.last_run == WallTime{}))
     return {.verdict = Judgment::Verdict::kVerified, .status = "not run again"};
-  if (is_job(service.spec.mode)) goal = Goal::kFinish;
-  Judgment judgment = ServiceTrial(store, service, reports, goal, since, now).judge();
-  CHECK(judgment.is_verified() == judgment.failure.message.empty());
+  if (is_a_job) goal = Goal::kFinish;
+  if (goal == Goal::kStart || goal == Goal::kFinish) reports.ports = {};
+
+  const TaskReader tasks(store, service, reports, since, now);
+  Judgment judgment = judge(tasks.read(), goal);
+  judgment.has_finished |= is_a_job && judgment.is_verified();
+  judgment.is_down = judgment.has_failed() || (judgment.is_open() && tasks.has_fault());
   return judgment;
 }
 

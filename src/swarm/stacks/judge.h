@@ -1,5 +1,6 @@
 // Decides whether one service has shown what a deployment requires. Only evidence verifies it. This code does
-// no I/O and keeps no state. docs/reference/stacks.md has the same rules as tables.
+// no I/O and keeps no state. Tasks and the containers of projects give the same evidence.
+// docs/reference/stacks.md and docs/reference/projects.md have the rules as tables.
 #pragma once
 #include "swarm/verdict/service_ports.h"
 
@@ -37,7 +38,7 @@ enum class Awaiting {
 struct Judgment {
   enum class Verdict { kVerified, kOpen, kFailed };
   Verdict verdict = Verdict::kOpen;
-  std::string status = {};         // a phrase such as "converged" or "its node is not ready"
+  std::string status = {};         // a phrase such as "converged", or the cause of a wait or a failure
   DeploymentFailure failure = {};  // unless it is verified: what is wrong, or what it waits for
   Awaiting awaiting = Awaiting::kRecovery;
   // With kMonitor, the end of the period. With kPlacement, the start of the wait.
@@ -51,10 +52,38 @@ struct Judgment {
   bool has_failed() const { return verdict == Verdict::kFailed; }
 };
 
-// Only the failures of tasks that have started after `since` count toward the limit. The planner must have
-// nothing left to do.
-Judgment judge(const Store& store, const Service& service, const TaskReports& reports, Goal goal,
-               WallTime since, WallTime now);
+// A new service may exit a few times while a service that it needs is starting.
+constexpr uint64_t kMaxEarlyExits = 3;
+
+// What the tasks or the containers of a service have shown of its current release.
+struct Evidence {
+  enum class Stage { kNone, kStarted /* and healthy */, kServing /* for the monitor period */, kFinished };
+  struct Finding {
+    std::string text, task_id = {};
+    std::string_view predicate = {};  // It follows the service's name, as in " is not running".
+    Awaiting awaiting = Awaiting::kProgress;
+    WallTime time = {};  // as in Judgment
+  };
+  std::string service;
+  std::string_view noun, success;  // "task" or "container", and the status once it is verified
+  uint64_t desired = 0;
+  std::multiset<Stage> stages = {};      // one for each slot or container
+  bool is_running = false;               // in any of them
+  bool is_settled = true;                // Nothing else is in progress, unknown or faulty.
+  std::string_view job = "job running";  // the status while its end is awaited
+  ServicePorts ports = {};
+  std::optional<Finding> fault = {};       // No restart will end it.
+  std::optional<Finding> crash_loop = {};  // after kMaxEarlyExits
+  std::optional<Finding> wait = {};        // unset: only the monitor period remains
+  WallTime monitor_end = {};
+  std::string finished_task_id = {};
+};
+Judgment judge(const Evidence& evidence, Goal goal);
+
+// Collects the evidence of the service's tasks. Only the failures of tasks that have started after `since`
+// count toward the limit. The planner must have nothing left to do.
+Judgment judge(const Store& store, const Service& service, TaskReports reports, Goal goal, WallTime since,
+               WallTime now);
 
 // Names the service in `reason`, and adds the last task that has ended by itself after `since`.
 DeploymentFailure describe_service_failure(const Store& store, const Service& service,

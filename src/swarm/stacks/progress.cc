@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "swarm/stacks/home_judge.h"
+#include "swarm/stacks/home_progress.h"
 #include "swarm/stacks/result.h"
 #include "swarm/stacks/steps.h"
 
@@ -24,6 +24,9 @@ static std::string describe_pending_step(const Store& store, const std::string& 
 std::map<std::string, ServiceProgress> describe_progress(const Store& store, const StackHistory& history,
                                                          const StackDeployment& deployment,
                                                          const ReadReports& read_reports, WallTime now) {
+  const auto describe = [](const Judgment& judgment) {
+    return judgment.has_failed() ? "failed" : judgment.status;
+  };
   std::map<std::string, ServiceProgress> progress;
   for (const DeploymentStep& step : deployment.pending_steps())
     progress[step.service.spec.name] = {describe_pending_step(store, history.meta.id, step), true};
@@ -34,7 +37,7 @@ std::map<std::string, ServiceProgress> describe_progress(const Store& store, con
   for (const auto& [service, verdict] : deployment.home.verdicts) {
     const std::string name = scope_home_service(history, service);
     const Judgment judgment = to_judgment(name, verdict, Goal::kStart);
-    progress[name] = {judgment.status, !judgment.is_verified()};
+    progress[name] = {describe(judgment), !judgment.is_verified()};
   }
   // As in a term that has just begun, no deadline applies.
   DeploymentJudge judge(store, history, deployment, read_reports, now, /*term_start=*/now);
@@ -46,9 +49,9 @@ std::map<std::string, ServiceProgress> describe_progress(const Store& store, con
     }
     const Judgment judgment = judge.judge_member(*service);
     const bool is_monitored = judgment.is_open() && judgment.awaiting == Awaiting::kMonitor;
-    progress[name] = {judgment.status, !judgment.is_verified() && !is_monitored};
+    progress[name] = {describe(judgment), !judgment.is_verified() && !is_monitored};
     if (judge.is_rolled_back(*service))
-      progress[name].text = judgment.is_verified() ? "rolled back" : "rolling back; " + judgment.status;
+      progress[name].text = judgment.is_verified() ? "rolled back" : "rolling back; " + describe(judgment);
   }
   return progress;
 }

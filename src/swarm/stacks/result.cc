@@ -11,7 +11,7 @@
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/spec/restart_policy.h"
 #include "swarm/stacks/going_back.h"
-#include "swarm/stacks/home_judge.h"
+#include "swarm/stacks/home_progress.h"
 #include "swarm/stacks/task_progress.h"
 #include "swarm/verdict/release_evidence.h"
 

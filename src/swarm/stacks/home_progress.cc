@@ -1,6 +1,4 @@
-#include "swarm/stacks/home_judge.h"
-
-#include <fmt/core.h>
+#include "swarm/stacks/home_progress.h"
 
 #include <algorithm>
 
@@ -9,8 +7,6 @@
 namespace panal::stacks {
 
 namespace {
-
-constexpr uint64_t kMaxEarlyRestarts = 3;
 
 using ObservedContainers = std::vector<const HomeContainer*>;
 using PriorCondition = PriorService::Condition;
@@ -33,11 +29,24 @@ PriorService describe_prior_service(const ObservedContainers& containers) {
   return prior;
 }
 
+HomeVerdict to_verdict(const Judgment& judgment) {
+  using enum HomeState;
+  if (judgment.has_finished) return {kFinished, "finished"};
+  if (!judgment.is_open()) return {judgment.has_failed() ? kFailed : kServing, judgment.status};
+  if (!judgment.is_progressing()) return {kWaiting, judgment.status};
+  const Awaiting awaiting = judgment.awaiting;
+  return {awaiting == Awaiting::kMonitor ? kMonitor
+          : awaiting == Awaiting::kJob   ? kJob
+                                         : kStarting,
+          judgment.status};
+}
+
 class HomeObserver {
  public:
   HomeObserver(const StackHistory& history, const StackDeployment& deployment, const HomeResponse& response,
                WallTime now)
       : deployment_(deployment),
+        response_(response),
         current_(history.current_home()),
         newer_(find_newer_home(history, deployment)),
         progress_(deployment.home),
@@ -63,7 +72,8 @@ class HomeObserver {
     std::map<std::string, HomeVerdict> verdicts;
     for (const HomeRun& run : progress_.runs)
       for (const std::string& name : run.services)
-        if (const HomeService* service = current_->release.find(name)) verdicts[name] = judge(*service, run);
+        if (const HomeService* service = current_->release.find(name))
+          verdicts[name] = observe_service(*service, run);
     progress_.verdicts = std::move(verdicts);
     return {std::move(progress_), std::move(left_down_)};
   }
@@ -87,102 +97,94 @@ class HomeObserver {
     const WallTime last_start = progress_.open_run() ? now_ : progress_.runs.back().ended;
     if (has_elapsed(now_, last_start, kHomeRestartGrace)) return false;
     if (!deployment_.current_plan().steps.empty() || find_next_home_step(deployment_)) return true;
-    for (const auto& [name, containers] : containers_)
-      for (const HomeContainer* other : containers) {
-        const bool is_new = Duration(other->uptime) < now_ - deployment_.started;
-        const bool is_ready = other->has_health_check && other->facts.status == ContainerStatus::kRunning;
-        if (name != waiting.name && is_new && !is_ready &&
-            (other->is_up || other->facts.status == ContainerStatus::kRestarting))
-          return true;
-      }
-    return false;
+    return std::ranges::any_of(response_.containers, [&](const HomeContainer& other) {
+      const bool is_new = Duration(other.uptime) < now_ - deployment_.started;
+      const bool is_ready = other.has_health_check && other.facts.status == ContainerStatus::kRunning;
+      const bool is_starting =
+          other.facts.status == ContainerStatus::kRestarting || (other.is_up && !is_ready);
+      return other.facts.service != waiting.name && is_new && is_starting;
+    });
   }
 
-  std::optional<HomeVerdict> judge_ports(const HomeService& service, const ContainerFacts& facts) const {
-    if (!facts.listeners) return std::nullopt;
-    const std::vector<uint16_t>& served = prior_of(service.name).ports;
-    const PortUse use{.published = {facts.published_ports.begin(), facts.published_ports.end()},
-                      .routed = {facts.routed_ports.begin(), facts.routed_ports.end()},
-                      .served = {served.begin(), served.end()},
-                      .publishes_other_protocols = facts.publishes_other_protocols};
-    const std::optional<PortFault> fault = find_port_fault(use, *facts.listeners);
-    if (!fault || (!fault->is_suspect && use.routed.empty())) return std::nullopt;
-    return HomeVerdict{fault->is_overdue ? HomeState::kFailed : HomeState::kWaiting,
-                       describe_port_fault(*fault, "container")};
+  void read_ports(const ContainerFacts& facts, Evidence& seen) const {
+    const std::vector<uint16_t>& served = prior_of(facts.service).ports;
+    const std::optional<PortFault> fault = find_port_fault(facts, {served.begin(), served.end()});
+    if (!fault || seen.ports.is_failing()) return;
+    if (fault->is_suspect || !facts.routed_ports.empty())
+      seen.ports = {.fault = fault, .routes = {facts.service}};
   }
 
-  // The first row that applies decides.
-  HomeVerdict judge_container(const HomeService& service, const HomeContainer& container) const {
-    using enum HomeState;
+  Evidence::Stage read_container(const HomeService& service, const HomeContainer& container,
+                                 Evidence& seen) const {
+    using enum ContainerStatus;
+    using Stage = Evidence::Stage;
     const ContainerFacts& facts = container.facts;
-    const std::string exit = fmt::format("exited with code {}{}", facts.exit_code,
-                                         facts.is_out_of_memory ? " (out of memory)" : "");
-    const bool must_keep_running = prior_of(service.name).condition == PriorCondition::kRunning &&
-                                   !is_one_time_at_home(*current_, service);
-    switch (facts.status) {
-      case ContainerStatus::kNotStarted:
-        return {kFailed, "its container cannot start: " + facts.start_error};
-      case ContainerStatus::kExited:
-        if (facts.exit_code != 0) return {kFailed, "its container has " + exit};
-        if (!must_keep_running) return {kFinished, "finished"};
-        return {kFailed, "its container has exited with code 0, whereas the previous one kept running"};
-      case ContainerStatus::kStopped:
-        return container.is_up ? HomeVerdict{kStarting, "stopping"}
-                               : HomeVerdict{kFailed, "its container is not running"};
-      case ContainerStatus::kPaused:
-        return {kFailed, "its container is paused"};
-      case ContainerStatus::kUnhealthy:
-        return {kFailed, "its health check fails"};
-      default:
-        break;
-    }
-    if (facts.network_loss != NetworkLoss::kNone) return {kFailed, judge_container_facts(facts).message};
-    if (!container.is_up && container.restarts >= kMaxEarlyRestarts && !may_wait_for_another(service))
-      return {kFailed, "its container keeps restarting; its last run " + exit};
-    const bool is_recovering = container.restarts > 0 && container.uptime < service.monitor;
-    if (!container.is_up || is_recovering || facts.status == ContainerStatus::kRestarting)
-      return {kWaiting, "its container restarts"};
-    if (service.must_complete) return {kJob, "job running"};
-    if (facts.status != ContainerStatus::kRunning) return {kStarting, "waiting for its health check"};
-    if (std::optional<HomeVerdict> closed = judge_ports(service, facts)) return *closed;
-    if (container.uptime < service.monitor) return {kMonitor, "verifying that the containers are stable"};
-    return {kServing, "converged"};
+    const auto note = [](std::optional<Evidence::Finding>& finding, std::string text,
+                         Awaiting awaiting = Awaiting::kProgress) {
+      if (!finding || awaiting < finding->awaiting) finding = {.text = std::move(text), .awaiting = awaiting};
+      return Stage::kNone;
+    };
+    const std::string exit = describe_container_exit(facts);
+    if (facts.status == kExited)
+      return facts.exit_code == 0 ? Stage::kFinished : note(seen.fault, "its container has " + exit);
+    if (facts.status == kNotStarted)
+      return note(seen.fault, "its container cannot start: " + facts.start_error);
+    if (facts.status == kStopped)
+      return container.is_up ? note(seen.wait, "stopping") : note(seen.fault, "its container is not running");
+    if (facts.status == kPaused) return note(seen.fault, "its container is paused");
+    if (facts.status == kUnhealthy) return note(seen.fault, "its health check fails");
+    if (facts.network_loss != NetworkLoss::kNone)
+      return note(seen.fault, judge_container_facts(facts).message);
+    if (!container.is_up && container.restarts >= kMaxEarlyExits && !may_wait_for_another(service))
+      return note(seen.crash_loop, "its container keeps restarting; its last run " + exit);
+    const bool is_young = container.uptime < service.monitor,
+               is_recovering = is_young && container.restarts > 0;
+    if (!container.is_up || is_recovering || facts.status == kRestarting)
+      return note(seen.wait, "its container restarts", Awaiting::kRecovery);
+
+    seen.is_running = true;
+    if (facts.status != kRunning) return note(seen.wait, "waiting for its health check");
+    if (!service.must_complete) read_ports(facts, seen);
+    return is_young ? Stage::kStarted : Stage::kServing;
   }
 
-  HomeVerdict judge(const HomeService& service, const HomeRun& run) {
+  HomeVerdict judge_containers(const HomeService& service, const ObservedContainers& containers) const {
+    Evidence seen{service.name, "container", "converged", containers.size()};
+    if (containers.size() < service.replicas) seen.fault = {"its container is missing"};
+    for (const HomeContainer* container : containers)
+      seen.stages.insert(read_container(service, *container, seen));
+    const bool is_server = prior_of(service.name).condition == PriorCondition::kRunning &&
+                           !is_one_time_at_home(*current_, service);
+    return to_verdict(judge(seen, service.must_complete ? Goal::kFinish
+                                  : is_server           ? Goal::kServe
+                                                        : Goal::kServeOrFinish));
+  }
+
+  HomeVerdict observe_service(const HomeService& service, const HomeRun& run) {
     using enum HomeState;
     const auto found = containers_.find(service.name);
     const ObservedContainers containers = found == containers_.end() ? ObservedContainers() : found->second;
-    HomeVerdict worst = containers.size() < service.replicas
-                            ? HomeVerdict{kFailed, "its container is missing"}
-                        : containers.empty() ? HomeVerdict{kServing, "no containers"}
-                                             : HomeVerdict{kFinished, "finished"};
-    const auto rank = [](HomeState state) {
-      constexpr HomeState kWorstFirst[] = {kFailed, kJob, kStarting, kWaiting, kMonitor, kServing, kFinished};
-      return std::ranges::find(kWorstFirst, state) - std::begin(kWorstFirst);
-    };
-    for (const HomeContainer* container : containers)
-      if (HomeVerdict verdict = judge_container(service, *container); rank(verdict.state) < rank(worst.state))
-        worst = std::move(verdict);
-
+    HomeVerdict verdict = judge_containers(service, containers);
     // Until the run ends, the containers may still be those of another release.
     if (!run.has_ended())
-      return worst.state == kJob || worst.state == kStarting ? worst : HomeVerdict{kWaiting, "starting"};
+      return verdict.state == kJob || verdict.state == kStarting ? verdict
+                                                                 : HomeVerdict{kWaiting, "starting"};
     const bool is_restored = run.action == HomeAction::kRestore;
     if (is_restored && is_one_time_at_home(*current_, service)) {
-      worst = {kFinished, "not run again"};
+      verdict = {kFinished, "not run again"};
     } else if (service.replicas == 0) {
-      worst = {kServing, "not running"};
+      verdict = {kServing, "not running"};
     } else if (is_restored && stays_down(deployment_, service.name) &&
                std::ranges::all_of(containers, std::bind_front(&HomeObserver::is_at_rest, this, service))) {
-      worst = {kServing, "not running, as before"};
+      verdict = {kServing, "not running, as before"};
       left_down_.push_back(service.name);
     }
-    for (const HomeContainer* container : containers) worst.containers.push_back(container->facts.id);
-    return worst;
+    for (const HomeContainer* container : containers) verdict.containers.push_back(container->facts.id);
+    return verdict;
   }
 
   const StackDeployment& deployment_;
+  const HomeResponse& response_;
   const RecordedHome *const current_, *const newer_;
   HomeProgress progress_;
   const WallTime now_;
@@ -227,7 +229,7 @@ Judgment to_judgment(const std::string& scoped_name, const HomeVerdict& verdict,
             .status = verdict.status,
             .has_finished = state == kFinished};
   return {.verdict = state == kFailed ? Judgment::Verdict::kFailed : Judgment::Verdict::kOpen,
-          .status = state == kFailed ? "failed" : verdict.status,
+          .status = verdict.status,
           .failure = {"service " + scoped_name + ": " + verdict.status, scoped_name},
           .awaiting = state == kJob       ? Awaiting::kJob
                       : state == kWaiting ? Awaiting::kRecovery

@@ -1,5 +1,5 @@
 // Turns what a project's home reports into the progress that its deployment stores. This code does no I/O and
-// keeps no state. docs/reference/projects.md has the same rules as a table.
+// keeps no state. It reads the evidence of the containers, and judge.h decides.
 #pragma once
 #include "swarm/stacks/home.h"
 #include "swarm/stacks/judge.h"

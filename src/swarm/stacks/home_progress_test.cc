@@ -1,4 +1,4 @@
-#include "swarm/stacks/home_judge.h"
+#include "swarm/stacks/home_progress.h"
 
 #include "swarm/stacks/stack_cluster_test.h"
 
@@ -42,7 +42,7 @@ struct JudgedHome {
 
 }  // namespace
 
-TEST_CASE("home judge: the status of a container decides its verdict") {
+TEST_CASE("home progress: the status of a container decides its verdict") {
   using enum ContainerStatus;
   struct Row {
     ContainerStatus status;
@@ -63,7 +63,7 @@ TEST_CASE("home judge: the status of a container decides its verdict") {
   }
 }
 
-TEST_CASE("home judge: an exit is a failure unless a one-time command has succeeded") {
+TEST_CASE("home progress: an exit is a failure unless a one-time command has succeeded") {
   JudgedHome home;
   home.set(ContainerStatus::kExited);
   (*home.deployment.home.prior)["web"].condition = PriorService::Condition::kRunning;
@@ -78,7 +78,7 @@ TEST_CASE("home judge: an exit is a failure unless a one-time command has succee
   CHECK(home.observe().verdicts.at("web").status == "not run again");
 }
 
-TEST_CASE("home judge: a service that another one waits for is a job while it runs") {
+TEST_CASE("home progress: a service that another one waits for is a job while it runs") {
   JudgedHome home;
   home.service().must_complete = true;
   home.set(ContainerStatus::kRunning, 1h);
@@ -87,7 +87,7 @@ TEST_CASE("home judge: a service that another one waits for is a job while it ru
   CHECK(home.state() == HomeState::kJob);
 }
 
-TEST_CASE("home judge: a container may restart while another one is starting") {
+TEST_CASE("home progress: a container may restart while another one is starting") {
   JudgedHome home;
   home.container.restarts = 2;
   home.set(ContainerStatus::kRunning, 1s);
@@ -107,7 +107,7 @@ TEST_CASE("home judge: a container may restart while another one is starting") {
   CHECK(home.state() == HomeState::kFailed);
 }
 
-TEST_CASE("home judge: a running container needs its network and the ports that were served") {
+TEST_CASE("home progress: a running container needs its network and the ports that were served") {
   JudgedHome home;
   home.set(ContainerStatus::kRunning, 9s);
   home.container.facts.published_ports = {80};
@@ -123,7 +123,7 @@ TEST_CASE("home judge: a running container needs its network and the ports that 
   CHECK(home.state() == HomeState::kFailed);
 }
 
-TEST_CASE("home judge: the worst container decides, and only after the run") {
+TEST_CASE("home progress: the worst container decides, and only after the run") {
   JudgedHome home;
   home.set(ContainerStatus::kRunning, 9s);
   home.service().replicas = 2;
@@ -143,7 +143,7 @@ TEST_CASE("home judge: the worst container decides, and only after the run") {
   }
 }
 
-TEST_CASE("home judge: an undo may leave down what did not run before") {
+TEST_CASE("home progress: an undo may leave down what did not run before") {
   JudgedHome home;
   home.run().action = HomeAction::kRestore;
   home.set(ContainerStatus::kStopped);
@@ -182,7 +182,7 @@ TEST_CASE("home judge: an undo may leave down what did not run before") {
   }
 }
 
-TEST_CASE("home judge: a silent home keeps its failures, and its jobs until the node is down") {
+TEST_CASE("home progress: a silent home keeps its failures, and its jobs until the node is down") {
   JudgedHome home;
   home.deployment.home.verdicts = {
       {"db", {HomeState::kFailed}}, {"job", {HomeState::kJob}}, {"web", {HomeState::kServing, "", {"1"}}}};
@@ -196,7 +196,7 @@ TEST_CASE("home judge: a silent home keeps its failures, and its jobs until the 
   CHECK(verdicts.at("job").state == HomeState::kWaiting);
 }
 
-TEST_CASE("home judge: the first response records how the services were doing") {
+TEST_CASE("home progress: the first response records how the services were doing") {
   using Condition = PriorService::Condition;
   JudgedHome home;
   home.deployment.home = {};
