@@ -14,6 +14,7 @@ static DeploymentInfo decode_deployment(const Json& json) {
   out.base_revision = int_at(json, {"Base"});
   out.applied_steps = int_at(json, {"Applied"});
   out.plan.pruned = strings_at(json, {"Prune"});
+  if (bool_at(json, {"HasHome"})) out.plan.home.emplace();
   out.failure = {string_at(json, {"Message"}), string_at(json, {"FailedService"}),
                  string_at(json, {"FailedTask"}), string_at(json, {"Output"})};
   out.warnings = strings_at(json, {"Warnings"});

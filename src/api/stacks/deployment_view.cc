@@ -26,6 +26,7 @@ JsonObject deployment_json(const StackDeployment& deployment, const access::Righ
                  {"UndoError", describe_undo_error(deployment)}};
   if (deployment.result != DeploymentResult::kNone) out["Result"] = name_of(deployment.result);
   if (is_undo_stuck(deployment)) out["Result"] = name_of(DeploymentResult::kFailed);
+  if (deployment.plan.home) out["HasHome"] = true;
   if (const auto& restored = deployment.current_plan().restored_revision) out["Restores"] = *restored;
   return out;
 }

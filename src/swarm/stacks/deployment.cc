@@ -21,15 +21,16 @@ const StackDeployment* find_active_deployment(const Store& store, const std::str
 Result<> check_stack_is_idle(const Store& store, const std::string& stack, const std::string& ticket) {
   const auto history = store.stacks.find(stack);
   if (history == store.stacks.end()) return {};
+  const char* kind = history->second.home ? "project" : "stack";
   const auto by = [](const std::string& user) { return user.empty() ? "" : " by user " + user; };
   if (const StackDeployment* active = history->second.active_deployment())
     return fail(Code::kConflict,
-                fmt::format("a deployment of stack {0}{1} is in progress: wait for it; its user or an admin "
+                fmt::format("a deployment of {2} {0}{1} is in progress: wait for it; its user or an admin "
                             "can end it with: panal stack cancel {0}",
-                            stack, by(active->user)));
+                            stack, by(active->user), kind));
   const std::vector<QueuedDeployment>& queue = history->second.queue;
   if (queue.empty() || queue.front().id == ticket) return {};
-  return fail(Code::kConflict, fmt::format("a deployment of stack {}{} is in progress: wait for it", stack,
+  return fail(Code::kConflict, fmt::format("a deployment of {} {}{} is in progress: wait for it", kind, stack,
                                            by(queue.front().user)));
 }
 

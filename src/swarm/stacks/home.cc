@@ -50,6 +50,11 @@ std::string scope_home_service(const StackHistory& history, const std::string& s
   return history.meta.id + "_" + service;
 }
 
+std::string name_for_user(const StackHistory& history, const std::string& scoped_name) {
+  const std::string prefix = scope_home_service(history, "");
+  return history.home && scoped_name.starts_with(prefix) ? scoped_name.substr(prefix.size()) : scoped_name;
+}
+
 const HomeService* find_home_service(const StackHistory& history, const std::string& scoped_name) {
   const RecordedHome* current = history.current_home();
   const std::string prefix = scope_home_service(history, "");
@@ -156,9 +161,9 @@ static HomeOrder make_home_order(const StackHistory& history, const StackDeploym
       order.withheld.push_back(service.name);
     else if (run.action == HomeAction::kReturn && !stays_down(deployment, service.name))
       order.resumed.push_back(service.name);
-  if (const std::string prefix = scope_home_service(history, "");
-      deployment.failure.service.starts_with(prefix))
-    order.failed_service = deployment.failure.service.substr(prefix.size());
+  if (const std::string name = name_for_user(history, deployment.failure.service);
+      name != deployment.failure.service)
+    order.failed_service = name;
   return order;
 }
 

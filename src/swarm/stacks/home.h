@@ -18,6 +18,9 @@ std::string find_home_address(const Store& store, const Node& node, const std::s
 
 // Returns the name that a service at home has among those of its stack, such as "shop_db".
 std::string scope_home_service(const StackHistory& history, const std::string& service);
+// Returns the name that messages give a service of the stack. In a project with a home, it is that of its
+// file.
+std::string name_for_user(const StackHistory& history, const std::string& scoped_name);
 // Returns the service at home with that name in the stack, or null.
 const HomeService* find_home_service(const StackHistory& history, const std::string& scoped_name);
 // Whether the service at home is not run again by a rollback or an undo.

@@ -149,7 +149,7 @@ class HomeObserver {
   }
 
   HomeVerdict judge_containers(const HomeService& service, const ObservedContainers& containers) const {
-    Evidence seen{service.name, "container", "converged", containers.size()};
+    Evidence seen{service.name, "container", "running", containers.size()};
     if (containers.size() < service.replicas) seen.fault = {"its container is missing"};
     for (const HomeContainer* container : containers)
       seen.stages.insert(read_container(service, *container, seen));
@@ -206,7 +206,7 @@ HomeProgress observe_silent_home(const StackHistory& history, const StackDeploym
     const bool may_still_run = verdict.state == HomeState::kJob && silence == HomeSilence::kTransient;
     if (verdict.state == HomeState::kFailed || may_still_run) continue;
     verdict.state = HomeState::kWaiting;
-    verdict.status = "node " + history.home->hostname + " does not respond";
+    verdict.status = "the server " + history.home->hostname + " does not respond";
   }
   return progress;
 }
@@ -221,7 +221,8 @@ HomeProgress give_up_on_home(const StackDeployment& deployment, const std::strin
   return progress;
 }
 
-Judgment to_judgment(const std::string& scoped_name, const HomeVerdict& verdict, Goal goal) {
+Judgment to_judgment(const StackHistory& history, const std::string& service, const HomeVerdict& verdict,
+                     Goal goal) {
   using enum HomeState;
   const HomeState state = verdict.state;
   if (state == kFinished || state == kServing || (state == kMonitor && goal == Goal::kStart))
@@ -230,7 +231,7 @@ Judgment to_judgment(const std::string& scoped_name, const HomeVerdict& verdict,
             .has_finished = state == kFinished};
   return {.verdict = state == kFailed ? Judgment::Verdict::kFailed : Judgment::Verdict::kOpen,
           .status = verdict.status,
-          .failure = {"service " + scoped_name + ": " + verdict.status, scoped_name},
+          .failure = {"service " + service + ": " + verdict.status, scope_home_service(history, service)},
           .awaiting = state == kJob       ? Awaiting::kJob
                       : state == kWaiting ? Awaiting::kRecovery
                                           : Awaiting::kProgress};

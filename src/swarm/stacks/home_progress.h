@@ -25,6 +25,7 @@ HomeProgress observe_silent_home(const StackHistory& history, const StackDeploym
 HomeProgress give_up_on_home(const StackDeployment& deployment, const std::string& reason, WallTime now);
 
 // `goal` is kStart or kFinish for a dependency.
-Judgment to_judgment(const std::string& scoped_name, const HomeVerdict& verdict, Goal goal = Goal::kServe);
+Judgment to_judgment(const StackHistory& history, const std::string& service, const HomeVerdict& verdict,
+                     Goal goal = Goal::kServe);
 
 }  // namespace panal::stacks

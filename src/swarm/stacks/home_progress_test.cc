@@ -190,7 +190,7 @@ TEST_CASE("home progress: a silent home keeps its failures, and its jobs until t
       stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kTransient).verdicts;
   CHECK(verdicts.at("db").state == HomeState::kFailed);
   CHECK(verdicts.at("job").state == HomeState::kJob);
-  CHECK(verdicts.at("web") == HomeVerdict{HomeState::kWaiting, "node server does not respond", {"1"}});
+  CHECK(verdicts.at("web") == HomeVerdict{HomeState::kWaiting, "the server server does not respond", {"1"}});
   verdicts =
       stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kLasting).verdicts;
   CHECK(verdicts.at("job").state == HomeState::kWaiting);

@@ -61,12 +61,12 @@ std::optional<Command> HomeTurn::observe() {
 }
 
 Command HomeTurn::wait() {
-  const std::string node = "node " + input_.history.home->hostname;
+  const std::string node = "the server " + input_.history.home->hostname;
   Judgment judgment{.failure = {error_ ? node + " does not respond: " + error_->message
                                        : node + " has not finished its step"}};
   for (const auto& [service, verdict] : deployment_.home.verdicts)
     if (verdict.state == HomeState::kJob || verdict.state == HomeState::kStarting)
-      judgment = to_judgment(scope_home_service(input_.history, service), verdict);
+      judgment = to_judgment(input_.history, service, verdict);
   judgment = judge_.with_deadlines(std::move(judgment), /*service=*/"");
   if (!judgment.has_failed() && !is_refused_) return {};
 
@@ -137,11 +137,8 @@ std::optional<Command> HomeTurn::finish(Decision& decision) const {
 }
 
 std::vector<std::string> HomeTurn::list_returned_services() const {
-  std::vector<std::string> names;
-  if (const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn); run && run->error.empty())
-    for (const std::string& service : run->services)
-      names.push_back(scope_home_service(input_.history, service));
-  return names;
+  const HomeRun* run = deployment_.home.find_run(HomeAction::kReturn);
+  return run && run->error.empty() ? run->services : std::vector<std::string>();
 }
 
 }  // namespace panal::stacks

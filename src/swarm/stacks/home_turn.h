@@ -26,7 +26,7 @@ class HomeTurn {
   // Returns the start of the run that the decision calls for, unless that has ended, or an empty command
   // before a repetition. Adds its error to the decision.
   std::optional<Command> finish(Decision& decision) const;
-  // Returns the names in the stack of the services that have returned to their newer versions.
+  // Returns the services that have returned to their newer versions.
   std::vector<std::string> list_returned_services() const;
 
  private:

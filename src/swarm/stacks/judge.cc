@@ -7,6 +7,7 @@
 #include "model/cluster_state.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/stacks/home.h"
 #include "swarm/stacks/steps.h"
 #include "swarm/stacks/task_progress.h"
 #include "swarm/verdict/release_evidence.h"
@@ -40,6 +41,12 @@ std::string describe_exit(const ClusterTask& task) {
                                 : "a task exited with code 0, but is meant to keep running";
 }
 
+std::string name_for_user(const Store& store, const Service& service) {
+  const auto history = store.stacks.find(stack_of(service.spec.labels));
+  return history == store.stacks.end() ? service.spec.name
+                                       : stacks::name_for_user(history->second, service.spec.name);
+}
+
 // Reads the evidence of a swarm service.
 class TaskReader {
  public:
@@ -60,7 +67,8 @@ class TaskReader {
   }
 
   Evidence read() const {
-    Evidence seen{workload_.name, "task", "converged", workload_.desired};
+    const std::string name = name_for_user(store_, service_);
+    Evidence seen{name, "task", name == service_.spec.name ? "converged" : "running", workload_.desired};
     for (const SlotState& slot : verdict_.slots) {
       if (*seen.stages.insert(find_stage(slot)) == Stage::kFinished)
         seen.finished_task_id = slot.newest->meta.id;
@@ -278,6 +286,7 @@ Judgment judge(const Store& store, const Service& service, TaskReports reports, 
 
   const TaskReader tasks(store, service, reports, since, now);
   Judgment judgment = judge(tasks.read(), goal);
+  if (!judgment.is_verified()) judgment.failure.service = service.spec.name;
   judgment.has_finished |= is_a_job && judgment.is_verified();
   judgment.is_down = judgment.has_failed() || (judgment.is_open() && tasks.has_fault());
   return judgment;
@@ -285,7 +294,7 @@ Judgment judge(const Store& store, const Service& service, TaskReports reports, 
 
 DeploymentFailure describe_service_failure(const Store& store, const Service& service,
                                            const std::string& reason, WallTime since) {
-  DeploymentFailure failure{"service " + service.spec.name + ": " + reason, service.spec.name};
+  DeploymentFailure failure{"service " + name_for_user(store, service) + ": " + reason, service.spec.name};
   if (const ClusterTask* last = find_last_exit(store, service, since)) {
     failure.task_id = last->meta.id;
     failure.message += ": " + describe_exit(*last);

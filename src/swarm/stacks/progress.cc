@@ -9,15 +9,15 @@
 
 namespace panal::stacks {
 
-static std::string describe_pending_step(const Store& store, const std::string& stack,
+static std::string describe_pending_step(const Store& store, const StackHistory& history,
                                          const DeploymentStep& step) {
-  const Service* current = find_stack_service(store, stack, step.service.spec.name);
+  const Service* current = find_stack_service(store, history.meta.id, step.service.spec.name);
   if (current && has_run_in_progress(store, *current)) return "its previous run has not finished";
   if (const ClusterTask* writer = find_departing_writer(store, step.service.spec))
-    return "waiting for " + writer->service_name + " to stop";
+    return "waiting for " + name_for_user(history, writer->service_name) + " to stop";
   std::vector<std::string> names;
   for (const StepDependency& dependency : step.dependencies)
-    if (!dependency.is_order_only) names.push_back(dependency.service);
+    if (!dependency.is_order_only) names.push_back(name_for_user(history, dependency.service));
   return names.empty() ? "queued" : "waiting for " + join(names, ", ");
 }
 
@@ -29,14 +29,14 @@ std::map<std::string, ServiceProgress> describe_progress(const Store& store, con
   };
   std::map<std::string, ServiceProgress> progress;
   for (const DeploymentStep& step : deployment.pending_steps())
-    progress[step.service.spec.name] = {describe_pending_step(store, history.meta.id, step), true};
+    progress[step.service.spec.name] = {describe_pending_step(store, history, step), true};
   if (const std::optional<HomePlan>& home = deployment.current_plan().home)
     for (const HomeStep& step : home->steps)
       for (const std::string& service : step.services)
         progress[scope_home_service(history, service)] = {"queued", true};
   for (const auto& [service, verdict] : deployment.home.verdicts) {
     const std::string name = scope_home_service(history, service);
-    const Judgment judgment = to_judgment(name, verdict, Goal::kStart);
+    const Judgment judgment = to_judgment(history, service, verdict, Goal::kStart);
     progress[name] = {describe(judgment), !judgment.is_verified()};
   }
   // As in a term that has just begun, no deadline applies.

@@ -172,7 +172,8 @@ Judgment DeploymentJudge::judge_dependency(const StepDependency& dependency) {
   if (const HomeService* at_home = plan_.home ? find_home_service(history_, name) : nullptr) {
     const auto found = deployment_.home.verdicts.find(at_home->name);
     const HomeVerdict verdict = found == deployment_.home.verdicts.end() ? HomeVerdict() : found->second;
-    return with_deadlines(to_judgment(name, verdict, dependency.must_complete ? Goal::kFinish : Goal::kStart),
+    return with_deadlines(to_judgment(history_, at_home->name, verdict,
+                                      dependency.must_complete ? Goal::kFinish : Goal::kStart),
                           name);
   }
   const Service* service = find_stack_service(store_, history_.meta.id, name);
@@ -229,7 +230,7 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
         deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
     members.push_back({.name = name,
                        .role = role,
-                       .judgment = with_deadlines(to_judgment(name, verdict), name),
+                       .judgment = with_deadlines(to_judgment(history_, service, verdict), name),
                        .at_home = at_home,
                        .may_return = replaced && replaced->has_writable_mount && !had_failed &&
                                      !verdict.containers.empty()});
@@ -249,16 +250,15 @@ std::optional<Decision> DeploymentJudge::check_exits_at_home(std::vector<std::st
   for (const auto& [service, verdict] : deployment_.home.verdicts) {
     if (verdict.state != HomeState::kFinished || is_one_time_at_home(current, *current.release.find(service)))
       continue;
-    const std::string name = scope_home_service(history_, service);
     if (server != obsolete.end() && !deployment_.home.prior->contains(service))
       return Decision{
           DeploymentResult::kFailed,
           {fmt::format("service {}: its container has exited with code 0, but it may replace {}: if "
                        "it is a one-time command, stop that service first",
-                       name, scope_home_service(history_, *server)),
-           name},
+                       service, *server),
+           scope_home_service(history_, service)},
           /*calls_for_undo=*/true};
-    warnings.push_back("service " + name + " is not running: its container has exited with code 0");
+    warnings.push_back("service " + service + " is not running: its container has exited with code 0");
   }
   return std::nullopt;
 }
@@ -387,13 +387,13 @@ Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
     if (const ServicePorts ports =
             service && plan_.ignores_ports ? read_reports_(*service).ports : ServicePorts{};
         ports.fault && (ports.fault->is_suspect || ports.is_failing()))
-      decision.warnings.push_back("service " + member.name + ": " +
+      decision.warnings.push_back("service " + name_for_user(history_, member.name) + ": " +
                                   describe_port_fault(*ports.fault, "task"));
     if (!service || !may_finish(service->spec) || must_complete_.contains(member.name)) continue;
     const bool is_new = !settled.contains(member.name);
     if (!member.judgment.has_finished) {
       if (is_new && may_be_running_command(store_, *service))
-        decision.warnings.push_back("service " + member.name +
+        decision.warnings.push_back("service " + name_for_user(history_, member.name) +
                                     " still runs, so it counts as a server and its exit is not awaited; if "
                                     "it is a one-time command, give it the mode replicated-job");
       continue;
@@ -408,11 +408,11 @@ Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
       return {DeploymentResult::kFailed,
               {fmt::format("service {}: its tasks have exited with code 0, but it may replace {}: if it is a "
                            "one-time command, give it the mode replicated-job",
-                           member.name, server),
+                           name_for_user(history_, member.name), name_for_user(history_, server)),
                member.name},
               deployment_.is_atomic()};
     decision.warnings.push_back(
-        "service " + member.name +
+        "service " + name_for_user(history_, member.name) +
         " is not running: its tasks have exited with code 0, and its restart policy accepts that");
   }
   return decision;

@@ -54,8 +54,9 @@ class TurnTaker {
   template <class T>
   using Outcome = std::expected<T, DeploymentFailure>;
 
-  static std::unexpected<DeploymentFailure> blame(const std::string& service, const std::string& reason) {
-    return std::unexpected(DeploymentFailure{"service " + service + ": " + reason, service});
+  std::unexpected<DeploymentFailure> blame(const std::string& service, const std::string& reason) const {
+    return std::unexpected(
+        DeploymentFailure{"service " + name_for_user(history_, service) + ": " + reason, service});
   }
 
   TaskReports reports_of(const Service& service) const {
@@ -332,7 +333,7 @@ class TurnTaker {
     if (!decision.returning.empty() && may_write) {
       TRY(command,
           sign(return_to_newer_versions(context_, history_, deployment_, decision.returning), state));
-      returned.insert(returned.end(), decision.returning.begin(), decision.returning.end());
+      for (const std::string& name : decision.returning) returned.push_back(name_for_user(history_, name));
     }
     if (!returned.empty()) {
       decision.failure.message += "; the earlier version may be unable to read the newer one's data, so " +

@@ -109,7 +109,7 @@ class AtHomeTest(ProjectCase):
         describe(1)
         shop.deploy().check()
         describe(2, web="sleep 0.2; false")
-        self.assertFails(shop.deploy(), "shop_db has returned to the newer one")
+        self.assertFails(shop.deploy(), "so db has returned to the newer one")
         self.assertTrue(commands(self.manager)["shop-db-1"].endswith("sleep 992"))
         self.assertEqual(commands(self.manager)["shop-web-1"], "sleep 999")
         self.assertEqual(self.manager.exec("shop-db-1", "cat", "/data/log").out.split(), ["1", "2"])

@@ -37,10 +37,10 @@ class BothKindsTest(ProjectCase):
             shop.describe(DATA, db=DB, web=web("2", 2))
             shop.deploy().check()
             shop.describe(DATA, db={**DB, "environment": {"NEW": "yes"}}, web=web("3", 2, entrypoint="/absent"))
-            self.assertFails(shop.deploy(), "shop_web", code=2)
+            self.assertFails(shop.deploy(), "service web", code=2)
             self.assertNotIn("NEW=yes", containers(self.manager)["shop-db-1"]["Config"]["Env"])
             shop.describe(DATA, db=service("false", volumes=["data:/data"], healthcheck=HEALTHY), web=web("4", 2))
-            self.assertFails(shop.deploy(), "shop_db", code=2)
+            self.assertFails(shop.deploy(), "service db", code=2)
         self.assertEqual((load.failures, self.versions(), set(runs(self.manager))), ([], ["VERSION=2"], {"shop-db-1"}))
         self.assertTrue(load.answered)
 

@@ -19,6 +19,9 @@ namespace {
 // Most deployments are applied sooner, and need no lines about their dependencies.
 constexpr Duration kProgressDelay = 1s;
 
+constexpr const char* kProjectWaitNotice =
+    "Waiting for the services. If one fails, the deployment is undone.";
+
 bool is_service_write(const StackStep& step) { return step.kind == StepKind::kService && !step.is_removal(); }
 
 class LeaderProgress {
@@ -60,10 +63,16 @@ class LeaderProgress {
   bool is_atomic() const { return options_.atomic != Atomic::kNo; }
   bool awaits_result() const { return is_atomic() ? options_.atomic != Atomic::kDetached : is_awaited_; }
 
+  // A project's service has the name that its file gives it.
+  std::string name_service(const std::string& name) const {
+    return has_home_ && name.starts_with(stack_ + "_") ? name.substr(stack_.size() + 1) : name;
+  }
+
   void report_step(size_t index) {
     if (!reported_.insert(index).second) return;
     lines_.erase();
-    const StackStep& step = steps_[index];
+    StackStep step = steps_[index];
+    if (step.kind == StepKind::kService) step.name = name_service(step.name);
     const Json& result = results_[index];
     if (find_at(result, {"Error"})) return options_.warn(step.describe_skip(string_at(result, {"Error"})));
     if (step.kind == StepKind::kService || !step.current || bool_at(result, {"NewContent"}))
@@ -100,21 +109,22 @@ class LeaderProgress {
   }
 
   void show_lines(const client::DeploymentInfo& deployment) {
-    for (const auto& [service, text] : deployment.progress) lines_.set(service, text);
+    for (const auto& [service, text] : deployment.progress) lines_.set(name_service(service), text);
     lines_.redraw();
   }
 
   // An undo never interrupts a job, but the client waits for that only until its timeout.
   Result<> report_awaited_job(const client::DeploymentInfo& deployment, MonoTime now) {
+    const std::string job = name_service(deployment.running_job);
     announce(
         fmt::format("The rollback waits for the job {}. To stop that job, run: panal stack cancel --force {}",
-                    deployment.running_job, stack_));
+                    job, stack_));
     if (options_.timeout == 0s || now - started_ < options_.timeout) return {};
     lines_.erase();
     return fail(Code::kTimeout,
-                escape_control_characters(fmt::format(
-                    "the deployment has failed: {}; the swarm undoes it once the job {} has ended",
-                    deployment.failure.message, deployment.running_job)));
+                escape_control_characters(
+                    fmt::format("the deployment has failed: {}; the {} undoes it once the job {} has ended",
+                                deployment.failure.message, has_home_ ? "server" : "swarm", job)));
   }
 
   // Compose's --wait-timeout limits the time until the next service is ready.
@@ -145,6 +155,7 @@ class LeaderProgress {
 
   Result<bool> observe(const client::DeploymentInfo& deployment) {
     const MonoTime now = std::chrono::steady_clock::now();
+    has_home_ = deployment.plan.home.has_value();
     if (std::exchange(applied_steps_, deployment.applied_steps) != deployment.applied_steps) last_step_ = now;
     report_steps(deployment);
     if (is_atomic() && deployment.state != DeploymentState::kSucceeded) failures_.poll();
@@ -154,7 +165,7 @@ class LeaderProgress {
                             (is_atomic() && deployment.state == DeploymentState::kWatching &&
                              deployment.applied_steps == write_count_);
     if (is_applied && !awaits_result()) return false;
-    if (is_applied && is_atomic()) announce(kAtomicWaitNotice);
+    if (is_applied && is_atomic()) announce(has_home_ ? kProjectWaitNotice : kAtomicWaitNotice);
     if (deployment.state == DeploymentState::kFailed && !deployment.running_job.empty())
       TRYV(report_awaited_job(deployment, now));
     TRYV(check_timeout(deployment, now));
@@ -175,6 +186,7 @@ class LeaderProgress {
   JsonArray results_;
   std::set<size_t> reported_;
   std::set<std::string> announced_;
+  bool has_home_ = false;
   uint64_t applied_steps_ = 0;
   size_t pending_count_ = 0;
   MonoTime started_, last_step_, last_progress_;

@@ -84,10 +84,11 @@ class OutcomeReport {
       return fmt::format(
           "the update of service {} was rolled back: {}", deployment_.failure.service,
           failed_service_ ? escape_control_characters(failed_service_->update_message) : cause_);
+    const char* kind = deployment_.plan.home ? "project" : "stack";
     const std::string undo =
         deployment_.base_revision == 0
-            ? fmt::format("The services of the new stack {} were removed.", stack_)
-            : fmt::format("The stack {} returns to revision {}.", stack_, deployment_.base_revision);
+            ? fmt::format("The services of the new {} {} were removed.", kind, stack_)
+            : fmt::format("The {} {} returns to revision {}.", kind, stack_, deployment_.base_revision);
     return fmt::format("The deployment has failed: {}. {} Named volumes keep their current data.", cause_,
                        undo);
   }
