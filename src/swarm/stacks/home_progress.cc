@@ -8,37 +8,32 @@ namespace panal::stacks {
 
 namespace {
 
-using ObservedContainers = std::vector<const HomeContainer*>;
+using Containers = std::vector<HomeContainer>;
 using PriorCondition = PriorService::Condition;
 
-PriorService describe_prior_service(const ObservedContainers& containers) {
-  PriorService prior;
-  std::set<uint16_t> ports;
-  for (const HomeContainer* container : containers) {
-    const ContainerFacts& facts = container->facts;
-    const bool is_down = judge_container_facts(facts).state == WorkloadState::kFailing ||
-                         facts.status == ContainerStatus::kRestarting;
-    prior.condition =
-        std::max(prior.condition, is_down                                    ? PriorCondition::kDown
-                                  : facts.status == ContainerStatus::kExited ? PriorCondition::kFinished
-                                  : container->is_up                         ? PriorCondition::kRunning
-                                                                             : PriorCondition::kStopped);
-    if (facts.listeners) ports.insert(facts.listeners->reachable.begin(), facts.listeners->reachable.end());
-  }
+void add_prior_container(const HomeContainer& container, PriorService& prior) {
+  using enum PriorCondition;
+  const ContainerFacts& facts = container.facts;
+  const bool is_down = judge_container_facts(facts).state == WorkloadState::kFailing ||
+                       facts.status == ContainerStatus::kRestarting;
+  const PriorCondition sound = facts.status == ContainerStatus::kExited ? kFinished
+                               : container.is_up                        ? kRunning
+                                                                        : kStopped;
+  prior.condition = std::max(prior.condition, is_down ? kDown : sound);
+  if (!facts.listeners) return;
+  std::set<uint16_t> ports(prior.ports.begin(), prior.ports.end());
+  ports.insert(facts.listeners->reachable.begin(), facts.listeners->reachable.end());
   prior.ports.assign(ports.begin(), ports.end());
-  return prior;
 }
 
-HomeVerdict to_verdict(const Judgment& judgment) {
+HomeState to_state(const Judgment& judgment) {
   using enum HomeState;
-  if (judgment.has_finished) return {kFinished, "finished"};
-  if (!judgment.is_open()) return {judgment.has_failed() ? kFailed : kServing, judgment.status};
-  if (!judgment.is_progressing()) return {kWaiting, judgment.status};
-  const Awaiting awaiting = judgment.awaiting;
-  return {awaiting == Awaiting::kMonitor ? kMonitor
-          : awaiting == Awaiting::kJob   ? kJob
-                                         : kStarting,
-          judgment.status};
+  if (!judgment.is_open())
+    return judgment.has_failed() ? kFailed : judgment.has_finished ? kFinished : kServing;
+  if (!judgment.is_progressing()) return kWaiting;
+  return judgment.awaiting == Awaiting::kMonitor ? kMonitor
+         : judgment.awaiting == Awaiting::kJob   ? kJob
+                                                 : kStarting;
 }
 
 class HomeObserver {
@@ -52,7 +47,7 @@ class HomeObserver {
         progress_(deployment.home),
         now_(now) {
     for (const HomeContainer& container : response.containers)
-      containers_[container.facts.service].push_back(&container);
+      containers_[container.facts.service].push_back(container);
     if (progress_.open_run() && response.result) {
       progress_.runs.back().ended = now;
       progress_.runs.back().error = response.result->error;
@@ -62,35 +57,30 @@ class HomeObserver {
   HomeObservation observe() && {
     if (!progress_.prior) {
       progress_.prior.emplace();
-      for (const auto& [name, containers] : containers_)
-        (*progress_.prior)[name] = describe_prior_service(containers);
+      for (const HomeContainer& container : response_.containers)
+        add_prior_container(container, (*progress_.prior)[container.facts.service]);
     }
     // The result is decided before these two, so they must not change it.
     if (!current_ || progress_.find_run(HomeAction::kPrune) || progress_.find_run(HomeAction::kReturn))
       return {std::move(progress_)};
 
-    std::map<std::string, HomeVerdict> verdicts;
+    progress_.verdicts.clear();
     for (const HomeRun& run : progress_.runs)
       for (const std::string& name : run.services)
         if (const HomeService* service = current_->release.find(name))
-          verdicts[name] = observe_service(*service, run);
-    progress_.verdicts = std::move(verdicts);
+          progress_.verdicts[name] = observe_service(*service, run);
     return {std::move(progress_), std::move(left_down_)};
   }
 
  private:
-  const PriorService& prior_of(const std::string& service) const {
-    return find_prior_service(progress_, service);
-  }
-
   // The failed deployment may have run a container that the undo keeps. One that the undo has created has
   // ended only if a home before 0.23.0 has started it.
-  bool is_at_rest(const HomeService& service, const HomeContainer* container) const {
-    const ContainerStatus status = container->facts.status;
+  bool is_at_rest(const HomeService& service, const HomeContainer& container) const {
+    const ContainerStatus status = container.facts.status;
     const HomeService* newer = newer_ ? newer_->release.find(service.name) : nullptr;
     const bool is_kept = !newer || newer->fingerprint == service.fingerprint;
     const bool has_ended = status == ContainerStatus::kExited || status == ContainerStatus::kNotStarted;
-    return !container->is_up && (has_ended ? is_kept : status == ContainerStatus::kStopped);
+    return !container.is_up && (has_ended ? is_kept : status == ContainerStatus::kStopped);
   }
 
   bool may_wait_for_another(const HomeService& waiting) const {
@@ -106,12 +96,15 @@ class HomeObserver {
     });
   }
 
+  // Only a port that the service requires can fail it.
   void read_ports(const ContainerFacts& facts, Evidence& seen) const {
-    const std::vector<uint16_t>& served = prior_of(facts.service).ports;
-    const std::optional<PortFault> fault = find_port_fault(facts, {served.begin(), served.end()});
+    const auto to_set = [](const auto& ports) { return std::set(ports.begin(), ports.end()); };
+    const PortUse use{to_set(facts.published_ports), to_set(facts.routed_ports),
+                      to_set(find_prior_service(progress_, facts.service).ports),
+                      facts.publishes_other_protocols};
+    const std::optional<PortFault> fault = find_port_fault(use, *facts.listeners);
     if (!fault || seen.ports.is_failing()) return;
-    if (fault->is_suspect || !facts.routed_ports.empty())
-      seen.ports = {.fault = fault, .routes = {facts.service}};
+    if (fault->is_suspect || !use.routed.empty()) seen.ports = {.fault = fault, .routes = {facts.service}};
   }
 
   Evidence::Stage read_container(const HomeService& service, const HomeContainer& container,
@@ -124,7 +117,8 @@ class HomeObserver {
       if (!finding || awaiting < finding->awaiting) finding = {.text = std::move(text), .awaiting = awaiting};
       return Stage::kNone;
     };
-    const std::string exit = describe_container_exit(facts);
+    const std::string exit = "exited with code " + std::to_string(facts.exit_code) +
+                             (facts.is_out_of_memory ? " (out of memory)" : "");
     if (facts.status == kExited)
       return facts.exit_code == 0 ? Stage::kFinished : note(seen.fault, "its container has " + exit);
     if (facts.status == kNotStarted)
@@ -137,40 +131,36 @@ class HomeObserver {
       return note(seen.fault, judge_container_facts(facts).message);
     if (!container.is_up && container.restarts >= kMaxEarlyExits && !may_wait_for_another(service))
       return note(seen.crash_loop, "its container keeps restarting; its last run " + exit);
-    const bool is_young = container.uptime < service.monitor,
-               is_recovering = is_young && container.restarts > 0;
+    const bool is_young = container.uptime < service.monitor;
+    const bool is_recovering = is_young && container.restarts > 0;
     if (!container.is_up || is_recovering || facts.status == kRestarting)
       return note(seen.wait, "its container restarts", Awaiting::kRecovery);
 
     seen.is_running = true;
     if (facts.status != kRunning) return note(seen.wait, "waiting for its health check");
-    if (!service.must_complete) read_ports(facts, seen);
+    if (facts.listeners && !service.must_complete) read_ports(facts, seen);
     return is_young ? Stage::kStarted : Stage::kServing;
-  }
-
-  HomeVerdict judge_containers(const HomeService& service, const ObservedContainers& containers) const {
-    Evidence seen{service.name, "container", "running", containers.size()};
-    if (containers.size() < service.replicas) seen.fault = {"its container is missing"};
-    for (const HomeContainer* container : containers)
-      seen.stages.insert(read_container(service, *container, seen));
-    const bool is_server = prior_of(service.name).condition == PriorCondition::kRunning &&
-                           !is_one_time_at_home(*current_, service);
-    return to_verdict(judge(seen, service.must_complete ? Goal::kFinish
-                                  : is_server           ? Goal::kServe
-                                                        : Goal::kServeOrFinish));
   }
 
   HomeVerdict observe_service(const HomeService& service, const HomeRun& run) {
     using enum HomeState;
-    const auto found = containers_.find(service.name);
-    const ObservedContainers containers = found == containers_.end() ? ObservedContainers() : found->second;
-    HomeVerdict verdict = judge_containers(service, containers);
+    const Containers& containers = containers_[service.name];
+    Evidence seen{service.name, "container", "running", containers.size()};
+    if (containers.size() < service.replicas) seen.fault = {"its container is missing"};
+    for (const HomeContainer& container : containers)
+      seen.stages.insert(read_container(service, container, seen));
+    const bool is_one_time = is_one_time_at_home(*current_, service);
+    const bool has_run = find_prior_service(progress_, service.name).condition == PriorCondition::kRunning;
+    const Goal goal = has_run && !is_one_time ? Goal::kServe : Goal::kServeOrFinish;
+    const Judgment judgment = judge(seen, service.must_complete ? Goal::kFinish : goal);
+    HomeVerdict verdict{to_state(judgment), judgment.has_finished ? "finished" : judgment.status};
+
     // Until the run ends, the containers may still be those of another release.
     if (!run.has_ended())
       return verdict.state == kJob || verdict.state == kStarting ? verdict
                                                                  : HomeVerdict{kWaiting, "starting"};
     const bool is_restored = run.action == HomeAction::kRestore;
-    if (is_restored && is_one_time_at_home(*current_, service)) {
+    if (is_restored && is_one_time) {
       verdict = {kFinished, "not run again"};
     } else if (service.replicas == 0) {
       verdict = {kServing, "not running"};
@@ -179,7 +169,7 @@ class HomeObserver {
       verdict = {kServing, "not running, as before"};
       left_down_.push_back(service.name);
     }
-    for (const HomeContainer* container : containers) verdict.containers.push_back(container->facts.id);
+    for (const HomeContainer& container : containers) verdict.containers.push_back(container.facts.id);
     return verdict;
   }
 
@@ -188,7 +178,7 @@ class HomeObserver {
   const RecordedHome *const current_, *const newer_;
   HomeProgress progress_;
   const WallTime now_;
-  std::map<std::string, ObservedContainers> containers_;  // by service
+  std::map<std::string, Containers> containers_;  // by service
   std::vector<std::string> left_down_;
 };
 
@@ -208,16 +198,6 @@ HomeProgress observe_silent_home(const StackHistory& history, const StackDeploym
     verdict.state = HomeState::kWaiting;
     verdict.status = "the server " + history.home->hostname + " does not respond";
   }
-  return progress;
-}
-
-HomeProgress give_up_on_home(const StackDeployment& deployment, const std::string& reason, WallTime now) {
-  HomeProgress progress = deployment.home;
-  HomeRun& run = progress.runs.back();
-  run.ended = now;
-  run.error = reason;
-  if (run.action == HomeAction::kDeploy || run.action == HomeAction::kRestore)
-    for (const std::string& service : run.services) progress.verdicts[service] = {HomeState::kFailed, reason};
   return progress;
 }
 

@@ -21,8 +21,6 @@ enum class HomeSilence { kTransient, kLasting };
 // Returns the progress after a poll has failed.
 HomeProgress observe_silent_home(const StackHistory& history, const StackDeployment& deployment,
                                  HomeSilence silence);
-// Ends the open run, and fails all services.
-HomeProgress give_up_on_home(const StackDeployment& deployment, const std::string& reason, WallTime now);
 
 // `goal` is kStart or kFinish for a dependency.
 Judgment to_judgment(const StackHistory& history, const std::string& service, const HomeVerdict& verdict,

@@ -74,7 +74,14 @@ Command HomeTurn::wait() {
   const HomeRun* run = deployment_.home.open_run();
   if (!run || run->action == HomeAction::kDeploy)
     return fail_deployment(input_.context, input_.history.meta.id, deployment_, judgment.failure);
-  return store_progress(give_up_on_home(deployment_, judgment.failure.message, input_.context.now));
+  HomeProgress progress = deployment_.home;
+  const std::string& reason = judgment.failure.message;
+  progress.runs.back().error = reason;
+  progress.runs.back().ended = input_.context.now;
+  if (run->action == HomeAction::kRestore)
+    for (const std::string& service : run->services)
+      progress.verdicts[service] = {HomeState::kFailed, reason};
+  return store_progress(std::move(progress));
 }
 
 std::optional<DeploymentFailure> HomeTurn::find_failure() const {

@@ -35,8 +35,7 @@ struct DeploymentJudge::Member {
 };
 
 static Judgment make_failure(const std::string& service, std::string message) {
-  return {
-      .verdict = Judgment::Verdict::kFailed, .status = "failed", .failure = {std::move(message), service}};
+  return {.verdict = Judgment::Verdict::kFailed, .failure = {std::move(message), service}};
 }
 
 static DeploymentFailure describe_rolled_back(const Store& store, const Service& service, WallTime since) {
@@ -237,32 +236,6 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
   }
 }
 
-// The rule of succeed() for the containers at home.
-std::optional<Decision> DeploymentJudge::check_exits_at_home(std::vector<std::string>& warnings) const {
-  using Condition = PriorService::Condition;
-  if (!plan_.home) return std::nullopt;
-  const RecordedHome& current = *history_.current_home();
-  const std::vector<std::string> obsolete = find_obsolete_at_home(history_, deployment_);
-  const auto server = std::ranges::find_if(obsolete, [this](const std::string& name) {
-    return find_prior_service(deployment_.home, name).condition == Condition::kRunning &&
-           !find_stack_service(store_, history_.meta.id, scope_home_service(history_, name));
-  });
-  for (const auto& [service, verdict] : deployment_.home.verdicts) {
-    if (verdict.state != HomeState::kFinished || is_one_time_at_home(current, *current.release.find(service)))
-      continue;
-    if (server != obsolete.end() && !deployment_.home.prior->contains(service))
-      return Decision{
-          DeploymentResult::kFailed,
-          {fmt::format("service {}: its container has exited with code 0, but it may replace {}: if "
-                       "it is a one-time command, stop that service first",
-                       service, *server),
-           scope_home_service(history_, service)},
-          /*calls_for_undo=*/true};
-    warnings.push_back("service " + service + " is not running: its container has exited with code 0");
-  }
-  return std::nullopt;
-}
-
 std::vector<DeploymentJudge::Member> DeploymentJudge::judge_members() {
   using enum Member::Role;
   std::vector<Member> members;
@@ -371,6 +344,16 @@ static std::string find_pruned_server(const Store& store, const StackHistory& hi
   return {};
 }
 
+// The same for the containers at home.
+static std::string find_obsolete_server(const Store& store, const StackHistory& history,
+                                        const StackDeployment& deployment) {
+  for (const std::string& name : find_obsolete_at_home(history, deployment))
+    if (find_prior_service(deployment.home, name).condition == PriorService::Condition::kRunning &&
+        !find_stack_service(store, history.meta.id, scope_home_service(history, name)))
+      return scope_home_service(history, name);
+  return {};
+}
+
 static bool may_be_running_command(const Store& store, const Service& service) {
   return service.spec.task.restart.condition == RestartCondition::kNone && service.spec.ports.empty() &&
          !has_checked_ports(store, service) && count_replicas(store, service).running > 0;
@@ -380,40 +363,47 @@ static bool may_be_running_command(const Store& store, const Service& service) {
 Decision DeploymentJudge::succeed(const std::vector<Member>& members) const {
   CHECK(std::ranges::all_of(members, &Judgment::is_verified, &Member::judgment));
   Decision decision{DeploymentResult::kSucceeded};
-  if (std::optional<Decision> failed = check_exits_at_home(decision.warnings)) return *failed;
   const auto settled = history_.specs_of(find_settled_revision(history_, deployment_));
   for (const Member& member : members) {
+    const std::string subject = "service " + name_for_user(history_, member.name);
     const Service* service = find_stack_service(store_, history_.meta.id, member.name);
-    if (const ServicePorts ports =
-            service && plan_.ignores_ports ? read_reports_(*service).ports : ServicePorts{};
-        ports.fault && (ports.fault->is_suspect || ports.is_failing()))
-      decision.warnings.push_back("service " + name_for_user(history_, member.name) + ": " +
-                                  describe_port_fault(*ports.fault, "task"));
-    if (!service || !may_finish(service->spec) || must_complete_.contains(member.name)) continue;
-    const bool is_new = !settled.contains(member.name);
+    const HomeService* at_home = member.at_home;
+    const ServicePorts ports =
+        service && plan_.ignores_ports ? read_reports_(*service).ports : ServicePorts{};
+    if (ports.fault && (ports.fault->is_suspect || ports.is_failing()))
+      decision.warnings.push_back(subject + ": " + describe_port_fault(*ports.fault, "task"));
+    const bool may_be_command = service && may_finish(service->spec) && !must_complete_.contains(member.name);
+    const bool is_new =
+        at_home ? !deployment_.home.prior->contains(at_home->name) : !settled.contains(member.name);
     if (!member.judgment.has_finished) {
-      if (is_new && may_be_running_command(store_, *service))
-        decision.warnings.push_back("service " + name_for_user(history_, member.name) +
+      if (is_new && may_be_command && may_be_running_command(store_, *service))
+        decision.warnings.push_back(subject +
                                     " still runs, so it counts as a server and its exit is not awaited; if "
                                     "it is a one-time command, give it the mode replicated-job");
       continue;
     }
-    const bool was_expected = is_changed(member.name)
-                                  ? choose_goal(store_, *service, must_complete_) == Goal::kFinish
-                                  : is_one_time_command(history_, *history_.find_current(member.name));
-    if (!is_new && was_expected) continue;
+    const auto is_known_command = [&] {
+      return is_changed(member.name) ? choose_goal(store_, *service, must_complete_) == Goal::kFinish
+                                     : is_one_time_command(history_, *history_.find_current(member.name));
+    };
+    if (at_home ? is_one_time_at_home(*history_.current_home(), *at_home)
+                : !may_be_command || (!is_new && is_known_command()))
+      continue;
+
+    const std::string exit =
+        at_home ? "its container has exited with code 0" : "its tasks have exited with code 0";
+    const auto find_server = at_home ? find_obsolete_server : find_pruned_server;
     const std::string server =
-        is_new && deployment_.is_awaited() ? find_pruned_server(store_, history_, deployment_) : "";
+        is_new && deployment_.is_awaited() ? find_server(store_, history_, deployment_) : "";
     if (!server.empty())
       return {DeploymentResult::kFailed,
-              {fmt::format("service {}: its tasks have exited with code 0, but it may replace {}: if it is a "
-                           "one-time command, give it the mode replicated-job",
-                           name_for_user(history_, member.name), name_for_user(history_, server)),
+              {fmt::format("{}: {}, but it may replace {}: if it is a one-time command, {}", subject, exit,
+                           name_for_user(history_, server),
+                           at_home ? "stop that service first" : "give it the mode replicated-job"),
                member.name},
               deployment_.is_atomic()};
-    decision.warnings.push_back(
-        "service " + name_for_user(history_, member.name) +
-        " is not running: its tasks have exited with code 0, and its restart policy accepts that");
+    decision.warnings.push_back(subject + " is not running: " + exit +
+                                (at_home ? "" : ", and its restart policy accepts that"));
   }
   return decision;
 }

@@ -55,7 +55,6 @@ class DeploymentJudge {
   bool is_replaced(const Service& service) const;
   std::vector<Member> judge_members();
   void add_home_members(std::vector<Member>& members);
-  std::optional<Decision> check_exits_at_home(std::vector<std::string>& warnings) const;
   Decision decide_forward(const std::vector<Member>& members) const;
   Decision decide_going_back(const std::vector<Member>& members) const;
   Decision decide_stopped();

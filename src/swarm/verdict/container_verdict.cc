@@ -6,9 +6,9 @@
 
 namespace panal {
 
-std::optional<PortFault> find_port_fault(const ContainerFacts& container, std::set<uint16_t> served) {
+std::optional<PortFault> find_port_fault(const ContainerFacts& container) {
   if (container.status != ContainerStatus::kRunning || !container.listeners) return std::nullopt;
-  PortUse use{.served = std::move(served), .publishes_other_protocols = container.publishes_other_protocols};
+  PortUse use{.publishes_other_protocols = container.publishes_other_protocols};
   use.published.insert(container.published_ports.begin(), container.published_ports.end());
   use.routed.insert(container.routed_ports.begin(), container.routed_ports.end());
   return find_port_fault(use, *container.listeners);
@@ -18,7 +18,7 @@ std::string route_source_name(const ContainerFacts& container) {
   return container.service.empty() ? container.name : container.project + "/" + container.service;
 }
 
-std::string describe_container_exit(const ContainerFacts& container) {
+static std::string describe_container_exit(const ContainerFacts& container) {
   return fmt::format("exited with code {}{}", container.exit_code,
                      container.is_out_of_memory ? " (out of memory)" : "");
 }

@@ -18,11 +18,8 @@ WorkloadVerdict judge_container_facts(const ContainerFacts& container);
 // Adds the node. The state is unknown while the node is down.
 WorkloadVerdict judge_container(const NodeContainer& container);
 
-// Returns nullopt unless the container runs, and its listeners are known. `served` has the ports of its
-// predecessor.
-std::optional<PortFault> find_port_fault(const ContainerFacts& container, std::set<uint16_t> served = {});
-// Returns a phrase such as "exited with code 1".
-std::string describe_container_exit(const ContainerFacts& container);
+// Returns nullopt unless the container runs, and its listeners are known.
+std::optional<PortFault> find_port_fault(const ContainerFacts& container);
 
 // Returns the name that the container's HTTP routes have as their source.
 std::string route_source_name(const ContainerFacts& container);
