@@ -175,7 +175,8 @@ class HomeObserver {
 
   const StackDeployment& deployment_;
   const HomeResponse& response_;
-  const RecordedHome *const current_, *const newer_;
+  const RecordedHome* const current_;
+  const RecordedHome* const newer_;
   HomeProgress progress_;
   const WallTime now_;
   std::map<std::string, Containers> containers_;  // by service

@@ -44,6 +44,26 @@ class AdviceTest(OwnClusterCase):
         self.assertEqual(self.node.inspect(container)["HostConfig"]["LogConfig"]["Config"]["max-size"], "1m")
         self.assertEqual(self.node.exec(container, "cat", "/data/file").line, "kept")
 
+    def test_an_undo_that_fails_is_repeated_and_the_status_names_its_service(self) -> None:
+        self.node.load("alpine")
+        self.shop.write("conf/file", "kept")
+        mount = {"type": "bind", "source": "./conf", "target": "/conf", "read_only": True, "bind": {"create_host_path": False}}
+        self.shop.describe(web=service(volumes=[mount]))
+        output = self.shop.deploy("--yes").check()
+        self.assertIn("\nweb: running", "\n" + output.err)
+        self.assertNotRegex(output.err.partition("web: ")[2], "stack|swarm|converged|shop_web")
+
+        self.shop.run("mv", "conf", "away").check()
+        self.shop.describe(web=service("false"))
+        self.assertFails(self.shop.deploy("--yes"), "it is repeated for up to 10 minutes")
+        until(lambda: "The service web of the project shop is down" in self.shop.panal("doctor").out, "the service is a problem")
+        self.assertRegex(self.shop.panal("status").out, "shop/web .*failing")
+        self.assertNotIn("outside a deployment", self.shop.panal("doctor").out)
+
+        self.shop.run("mv", "away", "conf").check()
+        self.shop.panal("stack", "rollback", "shop", "1").check()
+        self.assertEqual(self.node.exec("shop-web-1", "cat", "/conf/file").line, "kept")
+
     def test_a_log_that_has_filled_the_disk_gets_a_limit(self) -> None:
         self.use_small_disk()
         self.shop.describe({"volumes": {"data": {}}}, web=service(volumes=["data:/data"]))
