@@ -1,7 +1,9 @@
 """The advice of an error or a problem leads to a deployment that works."""
 
+import re
+
 from case import OwnClusterCase
-from projects.fixture import Copy, service
+from projects.fixture import Copy, runs, service
 from talk import until
 from volumes.test_storage_faults import FILL, use_small_disk
 
@@ -46,23 +48,23 @@ class AdviceTest(OwnClusterCase):
 
     def test_an_undo_that_fails_is_repeated_and_the_status_names_its_service(self) -> None:
         self.node.load("alpine")
-        self.shop.write("conf/file", "kept")
-        mount = {"type": "bind", "source": "./conf", "target": "/conf", "read_only": True, "bind": {"create_host_path": False}}
-        self.shop.describe(web=service(volumes=[mount]))
-        output = self.shop.deploy("--yes").check()
-        self.assertIn("\nweb: running", "\n" + output.err)
-        self.assertNotRegex(output.err.partition("web: ")[2], "stack|swarm|converged|shop_web")
+        self.shop.write("../flags/ready", "")
+        db = service("test -e /flags/ready && sleep 999", volumes=["/home/user/flags:/flags:ro"], healthcheck={"test": "test -e /flags/ready", "interval": "100ms"})
+        self.shop.describe(db=db, web=service(depends_on={"db": {"condition": "service_healthy"}}))
+        progress = self.shop.deploy("--yes").check().err
+        self.assertRegex(progress, "(?m)^web: running$")
+        self.assertNotRegex(progress, "converged|shop_web")
 
-        self.shop.run("mv", "conf", "away").check()
-        self.shop.describe(web=service("false"))
+        self.shop.run("rm", "../flags/ready").check()
+        self.shop.describe(db=service(), web=service("false"))
         self.assertFails(self.shop.deploy("--yes"), "it is repeated for up to 10 minutes")
         until(lambda: "The service web of the project shop is down" in self.shop.panal("doctor").out, "the service is a problem")
-        self.assertRegex(self.shop.panal("status").out, "shop/web .*failing")
+        until(lambda: re.search("shop/web .*failing", self.shop.panal("status").out), "the status has the service")
         self.assertNotIn("outside a deployment", self.shop.panal("doctor").out)
 
-        self.shop.run("mv", "away", "conf").check()
+        self.shop.write("../flags/ready", "")
         self.shop.panal("stack", "rollback", "shop", "1").check()
-        self.assertEqual(self.node.exec("shop-web-1", "cat", "/conf/file").line, "kept")
+        self.assertEqual(set(runs(self.node)), {"shop-db-1", "shop-web-1"})
 
     def test_a_log_that_has_filled_the_disk_gets_a_limit(self) -> None:
         self.use_small_disk()

@@ -142,7 +142,7 @@ class AtHomeTest(ProjectCase):
         shop.describe(vpn=service(), app=service(network_mode="service:vpn"))
         shop.panal("compose", "up", "-d").check()
         shop.describe(vpn=service(entrypoint="/absent"), app=service(network_mode="service:vpn"))
-        self.assertFails(shop.deploy(), "shop_vpn", code=2)
+        self.assertFails(shop.deploy(), "vpn: ", code=2)
         found = containers(self.manager)
         self.assertEqual(found["shop-app-1"]["HostConfig"]["NetworkMode"], "container:" + found["shop-vpn-1"]["Id"])
 
