@@ -146,6 +146,7 @@ class HomeObserver {
     using enum HomeState;
     const Containers& containers = containers_[service.name];
     Evidence seen{service.name, "container", "running", containers.size()};
+    seen.quit = {"its container has exited with code 0, whereas the previous one kept running"};
     if (containers.size() < service.replicas) seen.fault = {"its container is missing"};
     for (const HomeContainer& container : containers)
       seen.stages.insert(read_container(service, container, seen));

@@ -70,10 +70,12 @@ class TaskReader {
     const std::string name = name_for_user(store_, service_);
     Evidence seen{name, "task", name == service_.spec.name ? "converged" : "running", workload_.desired};
     for (const SlotState& slot : verdict_.slots) {
-      if (*seen.stages.insert(find_stage(slot)) == Stage::kFinished)
-        seen.finished_task_id = slot.newest->meta.id;
+      if (*seen.stages.insert(find_stage(slot)) == Stage::kFinished) seen.quit.task_id = slot.newest->meta.id;
       if (slot.running) seen.monitor_end = std::max(seen.monitor_end, slot.running->started_at + monitor_);
     }
+    seen.quit.text =
+        "its tasks have exited with code 0, whereas the previous ones kept running; a one-time command needs "
+        "the mode replicated-job";
     seen.is_running = verdict_.running > verdict_.outdated;
     seen.ports = reports_.ports;
     if (!is_job(service_.spec.mode))
@@ -244,7 +246,6 @@ Judgment judge(const Evidence& seen, Goal goal) {
     return Judgment{
         verdict, finding.text, {message, seen.service, finding.task_id}, finding.awaiting, finding.time};
   };
-  const bool are_tasks = seen.noun == "task";
   const uint64_t finished = seen.stages.count(Stage::kFinished);
   const uint64_t sufficient = finished + (goal == Goal::kFinish ? 0 : seen.stages.count(Stage::kServing)) +
                               (goal == Goal::kStart ? seen.stages.count(Stage::kStarted) : 0);
@@ -256,12 +257,7 @@ Judgment judge(const Evidence& seen, Goal goal) {
 
   if (seen.fault) return conclude(kFailed, *seen.fault);
   if (seen.ports.is_failing()) return conclude(kFailed, closed);
-  if (goal == Goal::kServe && finished > 0)
-    return conclude(
-        kFailed, {are_tasks ? "its tasks have exited with code 0, whereas the previous ones kept running; a "
-                              "one-time command needs the mode replicated-job"
-                            : "its container has exited with code 0, whereas the previous one kept running",
-                  seen.finished_task_id});
+  if (goal == Goal::kServe && finished > 0) return conclude(kFailed, seen.quit);
   if (sufficient >= seen.desired && seen.is_settled && !lacks_port)
     return {.verdict = kVerified,
             .status = std::string(seen.success),

@@ -76,7 +76,7 @@ struct Evidence {
   std::optional<Finding> crash_loop = {};  // after kMaxEarlyExits
   std::optional<Finding> wait = {};        // unset: only the monitor period remains
   WallTime monitor_end = {};
-  std::string finished_task_id = {};
+  Finding quit = {};  // the failure if one has finished, but should serve
 };
 Judgment judge(const Evidence& evidence, Goal goal);
 
