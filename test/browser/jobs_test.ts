@@ -410,11 +410,8 @@ function defineJobs(setup: string, name: string, far: 'node1' | 'node2'): void {
       await click(page, action);
       await page.getByRole('form', { name: action }).getByText(/use its network.*: torrent-client-1\./).waitFor();
     }
-    await server.on(far, 'panal run -d --name guest --stop-signal KILL --network container:torrent-vpn-1 $(panal inspect -f {{.Image}} torrent-client-1) sleep 999');
     await link(page, 'torrent');
     await click(page, 'Remove');
-    await page.getByText(/outside the project use its network.*: guest\./).waitFor();
-    await server.on(far, 'panal rm -f guest');
     await page.getByText('panal compose -p torrent down').waitFor();
     await confirm(page);
     assert.equal(await server.on(far, "panal ps -aq -f name=torrent; panal network ls -q -f name=torrent; panal volume ls -q -f name=torrent"), 'torrent_downloads');

@@ -127,7 +127,7 @@ function ActionForm({ action, container: { Id, Name }, node, close }: { action: 
   const execute = () => (action === 'rm' ? cluster.engine.del(`/containers/${Id}`).then(() => navigate('#/containers')) : cluster.engine.post(cluster.pathOn(node.id, `/containers/${Id}/${action}`)));
   const command = ['panal', action, ...(cluster.isLocal(node.id) ? [] : ['--node', shellQuote(node.name)]), shellQuote(name)].join(' ');
   const interrupts = action === 'stop' || action === 'restart';
-  const { names, error, isReady } = useNetworkUsers(interrupts && node.id, (owner) => owner.Id === Id);
+  const { names, error, isReady } = useNetworkUsers(interrupts && node.id, Id);
   const warnings = interrupts && names ? [msg(`${action}Sharers`, { names })] : [];
   return (
     <ConfirmForm

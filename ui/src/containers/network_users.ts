@@ -9,11 +9,11 @@ function sharesNetwork({ HostConfig }: Container, owner: Container): boolean {
   return kind === 'container' && Boolean(reference) && (reference === containerName(owner) || owner.Id.startsWith(reference ?? ''));
 }
 
-/** `names` lists the running containers on the node for which `isAffected` holds together with their owner. */
-export function useNetworkUsers(node: string | false, isAffected: (owner: Container, user: Container) => boolean) {
+/** `names` lists the running containers on the node that use the network of the container `ownerId`. */
+export function useNetworkUsers(node: string | false, ownerId: string) {
   const { cluster } = useViewState();
   const running = useResource<Container[]>(node !== false && cluster.pathOn(node, '/containers/json'), { isOnce: true });
   const all = running.value ?? [];
-  const users = all.filter((user) => all.some((owner) => sharesNetwork(user, owner) && isAffected(owner, user)));
+  const users = all.filter((user) => all.some((owner) => owner.Id === ownerId && sharesNetwork(user, owner)));
   return { names: users.map(containerName).sort().join(', '), error: running.error, isReady: node === false || !isPending(running) };
 }

@@ -9,10 +9,10 @@ import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { deploy, setOperation } from './operations';
-import { useOutsideUsers } from './outside_users';
+import { Preview } from './plan';
 import { type EditResult, type ProjectSummary, type Source, callOrThrow } from './project_api';
 import type { Project } from './project_list';
-import { Preview, saveDraft } from './source_editor';
+import { saveDraft } from './source_editor';
 
 const msg = defineMessages({
   restart: ['Restart', 'Reiniciar'],
@@ -41,6 +41,7 @@ const msg = defineMessages({
   pinned: ['pinned to a digest', 'fijada a un digest'],
   unknown: ['unknown', 'desconocido'],
   sameTag: ['This asks the registries whether each tag now names another image. It does not look for newer tags.', 'Esto pregunta a los registros si cada etiqueta apunta ahora a otra imagen. No busca etiquetas más nuevas.'],
+  besides: ["The services with a newer image will be replaced. The deployment also applies the project's current files:", 'Se reemplazarán los servicios con una imagen más nueva. El despliegue aplica además los archivos actuales del proyecto:'],
   update: ['Pull and deploy', 'Descargar y desplegar'],
 });
 
@@ -68,7 +69,6 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   const title = msg('of', { action: msg(action), name });
   const replicasOf = (id: string) => cluster.service(id)?.labels?.['panal.stopped-replicas'] ?? cluster.service(id)?.wanted ?? 0;
   const isEnding = action === 'stop' || action === 'remove';
-  const outside = useOutsideUsers(project, () => action !== 'start');
   const execute = async () => {
     setWorking(true);
     const { Warnings = [] } = await callOrThrow<{ Warnings?: string[] }>(cluster.engine, project, action).finally(() => setWorking(false));
@@ -85,10 +85,10 @@ function Lifecycle({ project, action, close }: Props & { action: 'restart' | 'st
   }
   const effect = action === 'remove' && Kind === 'compose' ? 'downEffect' : `${action}Effect` as const;
   const effects = [msg(effect, { names: Workloads.map(({ Name }) => Name).join(', ') }), action === 'remove' && msg('keepsData'), isWorking && msg('working')];
-  const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit'), ...outside.warnings];
+  const warnings = [isEnding && msg('outage', { name }), isEnding && Git && msg('followsGit')];
   return (
     <ConfirmForm
-      title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking} isReady={outside.isReady}
+      title={title} effects={effects.filter((text) => typeof text === 'string')} warnings={warnings.filter((text) => typeof text === 'string')} submitLabel={title} canCancel={!isWorking}
       command={commandOf(project, action, replicasOf)} execute={() => refreshAfter(execute())} close={close} staysOpen
     />
   );
@@ -100,7 +100,7 @@ function Adoption({ project, close }: Props) {
   const needsFiles = Boolean(source.value?.NeedsFiles);
   const preview = useLoad(Boolean(source.value) && !needsFiles && 'preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', {}, { signal }), { isOnce: true });
   const title = msg('of', { action: msg('adopt'), name: project.Name });
-  const execute = () => Promise.resolve(needsFiles ? navigate(hrefOf('projects', project.key, 'source')) : void deploy(engine, project, {}));
+  const execute = () => Promise.resolve(needsFiles ? navigate(hrefOf('projects', project.key, 'source')) : void deploy(engine, project, {}, preview.value ?? {}));
   return (
     <ConfirmForm
       title={title} effects={[needsFiles ? msg('needsFiles', { node: project.Node }) : msg('adoptEffect')]} command={`panal deploy -p ${shellQuote(project.Name)}`}
@@ -124,10 +124,11 @@ function ImageCheck({ project, close }: Props) {
   const check = useLoad('images', (signal) => callOrThrow<{ Images?: ImageState[] }>(engine, project, 'images', {}, { signal }), { isOnce: true });
   const images = check.value?.Images ?? [];
   const canUpdate = project.Kind !== 'compose' && images.some(({ State }) => State === 'outdated');
+  const preview = useLoad(canUpdate && 'preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', { Pull: true }, { signal }), { isOnce: true });
   return (
     <ConfirmForm
       title={msg('images')} effects={[msg('sameTag')]} command={`panal deploy -p ${shellQuote(project.Name)} --pull`} {...(canUpdate && { submitLabel: msg('update') })}
-      execute={() => Promise.resolve(void deploy(engine, project, { Pull: true }))} close={close}
+      isReady={Boolean(preview.value)} execute={() => Promise.resolve(void deploy(engine, project, { Pull: true }, preview.value ?? {}))} close={close}
     >
       <LoadState of={check} />
       <ul>
@@ -135,6 +136,8 @@ function ImageCheck({ project, close }: Props) {
           <li key={Service}><b>{Service}</b> <code>{Image}</code> <span class={State === 'outdated' ? 'marked' : 'muted'}>{msg(State)}{Message && `: ${Message}`}</span></li>
         ))}
       </ul>
+      {canUpdate && <LoadState of={preview} />}
+      {preview.value && <><p>{msg('besides')}</p><Preview name={project.Name} preview={preview.value} /></>}
     </ConfirmForm>
   );
 }

@@ -1,5 +1,6 @@
 // Starts a project from pasted text, uploaded files or a Git repository.
-import { useState } from 'preact/hooks';
+import { signal } from '@preact/signals';
+import { token } from '../api/session';
 import { navigate } from '../app/router';
 import { Entry, Select } from '../components/fields';
 import { Page, Tabs, tabsOf } from '../components/page';
@@ -30,24 +31,29 @@ const msg = defineMessages({
 const validName = /^[a-z0-9][a-z0-9_-]*$/;
 const inSwarm = 'swarm';
 
+/** They last as long as the draft. The place of this node is '', because its ID changes when the deployment creates a swarm. */
+const fields = signal<{ name?: string; place?: string }>({});
+token.subscribe(() => { fields.value = {}; });
+const setName = (name: string) => { fields.value = { ...fields.value, name }; };
+const setPlace = (place: string) => { fields.value = { ...fields.value, place }; };
+
 function FromFiles() {
   const { cluster } = useViewState();
   const info = cluster.info.value;
   const isAdmin = cluster.rights.has('admin');
-  const [name, setName] = useState('');
-  // This node is '', because its ID changes when the deployment creates a swarm.
-  const [place, setPlace] = useState(isAdmin ? '' : inSwarm);
+  const { name = '', place = isAdmin ? '' : inSwarm } = fields.value;
   const projects = useProjects().value;
   const isValid = validName.test(name);
-  // This page's own deployment lists the project too, even if it fails.
-  const isTaken = projects?.some(({ Name }) => Name === name) && !operations.value.has(name);
+  // A deployment lists its project before it has succeeded. Until then, the daemon decides.
+  const isTaken = projects?.some(({ Name }) => Name === name) && ['done', 'unchanged', undefined].includes(operations.value.get(name)?.state);
   const target = { Name: projects && isValid && !isTaken ? name : '', NodeID: place === inSwarm ? '' : place };
   const nameAfter = ([file]: readonly SourceFile[]) => {
     const [, base = ''] = /^(.*)\.ya?ml$/.exec(file?.Name.toLowerCase() ?? '') ?? [];
-    if (validName.test(base) && !base.includes('compose')) setName((before) => before || base);
+    if (validName.test(base) && !base.includes('compose') && !fields.value.name) setName(base);
   };
   const onDeployed = (draft: Draft) => {
     saveDraft('', null);
+    fields.value = {};
     if (place === inSwarm) saveDraft(name, draft);
     if (/^#\/(new|stacks$)/.test(location.hash)) navigate(hrefOf('projects', name));
   };

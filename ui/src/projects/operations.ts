@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { ApiClient, ApiError, messageOf } from '../api/client';
 import { token } from '../api/session';
 import { refreshAfter } from '../state/use_resource';
-import { type Deployment, type Edit, type EditResult, type Target, call, stackPath } from './project_api';
+import { type Deployment, type Edit, type EditResult, type ProjectSummary, type Target, call, stackPath } from './project_api';
 
 export interface Operation {
   kind: 'deployment' | 'rollback';
@@ -13,8 +13,8 @@ export interface Operation {
   warnings: string[];
   error?: string | undefined;
   deployment?: Deployment;
-  /** While it is asking. */
-  questions?: string[];
+  /** While it is asking: the daemon's questions, and its plan if that has changed. */
+  review?: EditResult;
   answer?: (agrees: boolean) => void;
 }
 
@@ -67,20 +67,34 @@ async function run(name: string, kind: Operation['kind'], work: (update: Update,
   return operation.state === 'done' || operation.state === 'unchanged';
 }
 
-export function deploy(engine: ApiClient, target: Target, edit: Edit): Promise<boolean> {
+/** What the user has agreed to by starting an operation. */
+export type Agreement = Pick<EditResult, 'Digest' | 'Questions'>;
+
+/** Repeats a request until the user has agreed to its plan and its consequences. Resolves with null if they decline, or if it fails. */
+async function agree(name: string, request: (consent: object) => Promise<EditResult>, { Digest, Questions = [] }: Agreement, update: Update): Promise<EditResult | null> {
+  for (let consent = { Shown: Digest, Accepted: Questions }; ;) {
+    const result = await request(consent);
+    update({ warnings: result.Warnings ?? [] });
+    if (result.Error) {
+      update({ state: 'failed', error: result.Error });
+      return null;
+    }
+    if (!result.Stale && !result.Questions?.length) return result;
+    if (!await new Promise<boolean>((answer) => update({ state: 'asking', review: result, answer }))) {
+      setOperation(name, null);
+      return null;
+    }
+    consent = { Shown: result.Digest ?? consent.Shown, Accepted: [...consent.Accepted, ...result.Questions ?? []] };
+    update({ state: 'working' });
+  }
+}
+
+export function deploy(engine: ApiClient, target: Target, edit: Edit, agreement: Agreement): Promise<boolean> {
   return run(target.Name, 'deployment', async (update, current) => {
     const onOutput = (text: string) => update({ output: (current().output + text).slice(-maxOutputChars) });
-    const Accepted: string[] = [];
-    for (;;) {
-      const { Error: error, Questions: questions = [], Deployment: id, Warnings: warnings = [] } = await call<EditResult>(engine, target, 'deploy', { ...edit, Accepted }, { onOutput });
-      update({ warnings });
-      if (error) return update({ state: 'failed', error });
-      if (id) return follow(engine, target.Name, id, update);
-      if (!questions.length) return update({ state: 'unchanged' });
-      if (!await new Promise<boolean>((answer) => update({ state: 'asking', questions, answer }))) return setOperation(target.Name, null);
-      Accepted.push(...questions);
-      update({ state: 'working' });
-    }
+    const result = await agree(target.Name, (consent) => call(engine, target, 'deploy', { ...edit, ...consent }, { onOutput }), agreement, update);
+    if (result?.Deployment) await follow(engine, target.Name, result.Deployment, update);
+    else if (result) update({ state: 'unchanged' });
   });
 }
 
@@ -92,9 +106,10 @@ interface StackStep {
 }
 
 /** Only `panal ui` has the user's registry credentials, so it deploys a stack that needs them. It takes a single file. */
-export function deployWithCredentials(stack: string, { Files = [], Variables: values }: Edit): Promise<boolean> {
-  return run(stack, 'deployment', async (update, current) => {
-    await new ApiClient('/stacks').follow<StackStep>('/deploy', { stack, text: Files[0]?.Text, values, prune: true, login: true }, ({ told, warning, done, fault }) => {
+export function deployWithCredentials(engine: ApiClient, target: Target, edit: Edit, agreement: Agreement): Promise<boolean> {
+  return run(target.Name, 'deployment', async (update, current) => {
+    if (!await agree(target.Name, (consent) => call(engine, target, 'preview', { ...edit, ...consent }), agreement, update)) return;
+    await new ApiClient('/stacks').follow<StackStep>('/deploy', { stack: target.Name, text: edit.Files?.[0]?.Text, values: edit.Variables, prune: true, login: true }, ({ told, warning, done, fault }) => {
       if (told) update({ output: `${current().output}${told}\n` });
       if (warning) update({ warnings: [...current().warnings, warning] });
       if (done) update({ state: 'done' });
@@ -104,8 +119,11 @@ export function deployWithCredentials(stack: string, { Files = [], Variables: va
   });
 }
 
-export function rollBack(engine: ApiClient, name: string, revision: number): Promise<boolean> {
+/** A home refuses a rollback that has a consequence, unless it has got the user's consent first. */
+export function rollBack(engine: ApiClient, { Name: name, Kind }: ProjectSummary, revision: number, agreement: Agreement): Promise<boolean> {
   return run(name, 'rollback', async (update) => {
+    const prepare = (consent: object) => call<EditResult>(engine, { Name: name }, 'deploy', { To: revision, ...consent });
+    if (Kind === 'project' && !await agree(name, prepare, agreement, update)) return;
     const { ID, Warnings } = await engine.post<{ ID?: string; Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&follow=1&wait=1`));
     update({ warnings: Warnings ?? [], state: ID ? 'working' : 'unchanged' });
     if (ID) await follow(engine, name, ID, update);

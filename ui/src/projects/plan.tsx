@@ -1,6 +1,6 @@
 // Shows what a deployment will create, update, remove and leave unchanged, or what a revision has done.
 import { defineMessages } from '../text/messages';
-import type { PlanEntry } from './project_api';
+import type { EditResult, PlanEntry } from './project_api';
 
 const msg = defineMessages({
   create: ['Will be created', 'Se creará'],
@@ -20,6 +20,11 @@ const msg = defineMessages({
   recreate: ['It will be replaced.', 'Se reemplazará.'],
   start: ['It will start.', 'Se iniciará.'],
   restart: ['It will restart.', 'Se reiniciará.'],
+  guest: ['It is outside the project, and shares a namespace with one of its containers.', 'Está fuera del proyecto, y comparte un espacio de nombres con uno de sus contenedores.'],
+  unset: ['(unset)', '(sin valor)'],
+  noChanges: ['No changes.', 'No hay cambios.'],
+  atHome: ['On {node}: {names}', 'En {node}: {names}'],
+  inSwarm: ['In the swarm: {names}', 'En el swarm: {names}'],
   keepsData: ['Volumes and their data are kept.', 'Los volúmenes y sus datos se conservan.'],
   newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
   restarts: ['{n} task will restart.|{n} tasks will restart.', 'Se reiniciará {n} tarea.|Se reiniciarán {n} tareas.'],
@@ -37,11 +42,12 @@ export function Item({ entry, project }: { entry: PlanEntry; project: string }) 
   const { act } = entry;
   return (
     <li>
-      <b>{shortName(entry.name, project)}</b> <span class="muted">{msg(entry.kind)}</span> {entry.image && <code>{entry.image}</code>}
+      <b>{entry.guest ? entry.name : shortName(entry.name, project)}</b> <span class="muted">{msg(entry.kind)}</span> {entry.image && <code>{entry.image}</code>}
       {entry.changes?.map(({ field, before, after, detail }) => (
-        <div key={field}><code>{field}</code> {(before || after) ? <span>{before || '0'} → {after || '0'}</span> : detail}</div>
+        <div key={field}><code>{field}</code> {before !== after ? <span>{before || msg('unset')} → {after || msg('unset')}</span> : detail}</div>
       ))}
       {(act === 'recreate' || act === 'start' || act === 'restart') && <div class="muted">{msg(act)}</div>}
+      {entry.guest && <div class="muted">{msg('guest')}</div>}
       {Boolean(entry.restarts?.length) && <div class="muted">{msg('restarts', { n: entry.restarts?.length ?? 0 })}</div>}
       {entry.runs_job && <div class="muted">{msg('runsJob')}</div>}
       {entry.error && act !== 'stuck' && <div class="bad">{entry.error}</div>}
@@ -67,6 +73,21 @@ export function Plan({ plan, project, isPast = false }: { plan: readonly PlanEnt
           </section>
         );
       })}
+    </>
+  );
+}
+
+export function Preview({ name, preview }: { name: string; preview: EditResult }) {
+  const { Plan: plan = [], Places = [], Node, FileChanges = [], Warnings = [], Questions = [], Error: error } = preview;
+  const namesOf = (isInSwarm: boolean) => Places.filter(({ InSwarm = false }) => InSwarm === isInSwarm).map(({ Service }) => Service).join(', ');
+  const places = [namesOf(false) && msg('atHome', { node: Node, names: namesOf(false) }), namesOf(true) && msg('inSwarm', { names: namesOf(true) })];
+  return (
+    <>
+      <Plan plan={plan} project={name} />
+      {!error && !FileChanges.length && plan.every(({ act }) => act === 'keep') && <p>{msg('noChanges')}</p>}
+      <div class="muted small">{[...places, ...FileChanges].map((text) => text && <p key={text}>{text}</p>)}</div>
+      {Warnings.map((text) => <p key={text} class="small">{text}</p>)}
+      {Questions.map((text) => <p key={text} class="bad">{text}</p>)}
     </>
   );
 }

@@ -6,6 +6,7 @@ import { useResource } from '../state/use_resource';
 import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { type Operation, operations, setOperation, stateOfDeployment } from './operations';
+import { Preview } from './plan';
 import { type Deployment, stackPath } from './project_api';
 
 const msg = defineMessages({
@@ -20,7 +21,8 @@ const msg = defineMessages({
   asking: ['Confirm to continue', 'Confirma para continuar'],
   interrupted: ['The connection was lost', 'Se perdió la conexión'],
   mayGoOn: ['The deployment may still be in progress.', 'Puede que el despliegue siga en curso.'],
-  restored: ['Everything is as it was before the deployment.', 'Todo está como antes del despliegue.'],
+  restored: ['An undo does not touch data, which keeps what the failed deployment has written.', 'Deshacer no toca los datos, que conservan lo que haya escrito el despliegue fallido.'],
+  stale: ['The plan has changed since it was shown. This is the current one:', 'El plan ha cambiado desde que se mostró. Este es el actual:'],
   lastLines: ['Last lines of the output', 'Últimas líneas de la salida'],
   agree: ['Continue', 'Continuar'],
   cancel: ['Cancel', 'Cancelar'],
@@ -40,9 +42,9 @@ export function Output({ text }: { text: string }) {
   return text.trim() ? <pre class="last-lines" ref={element} tabIndex={0} aria-label={msg('lastLines')}>{stripControls(text).trim()}</pre> : null;
 }
 
-function Steps({ operation, close }: { operation: Operation; close?: () => void }) {
+function Steps({ name, operation, close }: { name: string; operation: Operation; close?: () => void }) {
   const section = useRef<HTMLElement>(null);
-  const { state, output, warnings, error, deployment, questions, answer } = operation;
+  const { state, output, warnings, error, deployment, review, answer } = operation;
   useEffect(() => {
     if (close) section.current?.scrollIntoView({ block: 'nearest' });
     section.current?.querySelector<HTMLElement>('.buttons button')?.focus();
@@ -57,13 +59,14 @@ function Steps({ operation, close }: { operation: Operation; close?: () => void 
       </div>
       {faults.map((text) => <p key={text} class="fault bad">{text}</p>)}
       <Output text={deployment?.Output || (state === 'done' || state === 'unchanged' ? '' : output)} />
-      {state === 'working' && <ul>{Object.entries(deployment?.Progress ?? {}).map(([name, text]) => <li key={name}><b>{name}</b> <span class="muted">{text}</span></li>)}</ul>}
+      {state === 'working' && <ul>{Object.entries(deployment?.Progress ?? {}).map(([service, text]) => <li key={service}><b>{service}</b> <span class="muted">{text}</span></li>)}</ul>}
       {[...new Set([...warnings, ...deployment?.Warnings ?? []])].map((text) => <p key={text} class="small">{text}</p>)}
       {state === 'undone' && <p class="muted">{msg('restored')}</p>}
       {state === 'interrupted' && <p>{msg('mayGoOn')}</p>}
       {state === 'asking' && (
         <>
-          {questions?.map((text) => <p key={text} class="fault">{text}</p>)}
+          {review?.Stale && <><p>{msg('stale')}</p><Preview name={name} preview={{ ...review, Warnings: [], Questions: [] }} /></>}
+          {review?.Questions?.map((text) => <p key={text} class="fault">{text}</p>)}
           <div class="buttons">
             <button type="button" class="button" onClick={() => answer?.(false)}>{msg('cancel')}</button>
             <button type="button" class="button go" onClick={() => answer?.(true)}>{msg('agree')}</button>
@@ -77,7 +80,7 @@ function Steps({ operation, close }: { operation: Operation; close?: () => void 
 /** The operation that this tab has started on a project, if any. */
 export function Progress({ name }: { name: string }) {
   const operation = operations.value.get(name);
-  return operation ? <Steps operation={operation} close={() => setOperation(name, null)} /> : null;
+  return operation ? <Steps name={name} operation={operation} close={() => setOperation(name, null)} /> : null;
 }
 
 /** The last deployment by any client, unless it has succeeded or `Progress` shows it. */
@@ -85,5 +88,5 @@ export function LastDeployment({ name, last }: { name: string; last: Deployment 
   const isShown = last?.Result !== undefined && !['succeeded', 'superseded'].includes(last.Result) && !operations.value.has(name);
   const { value } = useResource<Deployment>(isShown && stackPath(name, `deployments/${last.ID}`), { pollMs: last?.Result === 'open' ? 2000 : 0 });
   const deployment = value ?? last;
-  return isShown && deployment ? <Steps operation={{ kind: 'deployment', state: stateOfDeployment(deployment), output: '', warnings: [], deployment }} /> : null;
+  return isShown && deployment ? <Steps name={name} operation={{ kind: 'deployment', state: stateOfDeployment(deployment), output: '', warnings: [], deployment }} /> : null;
 }

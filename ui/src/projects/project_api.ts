@@ -55,6 +55,8 @@ export interface PlanEntry {
   /** The tasks that the change replaces, if the daemon has predicted them. */
   restarts?: string[];
   runs_job?: boolean;
+  /** A container outside the project that shares a namespace with one of its containers. */
+  guest?: boolean;
   /** Why the swarm would reject the change. */
   error?: string;
 }
@@ -77,6 +79,10 @@ export interface Edit {
   RemovedVariables?: string[];
   Swarm?: boolean;
   Pull?: boolean;
+  /** The daemon refuses it if the name is taken. */
+  New?: boolean;
+  /** The revision to roll back to. */
+  To?: number;
 }
 
 export interface EditResult {
@@ -93,6 +99,10 @@ export interface EditResult {
   Node?: string;
   FileChanges?: string[];
   Plan?: PlanEntry[];
+  /** Identifies the plan. */
+  Digest?: string;
+  /** The plan differs from the one that the page has shown, so nothing was changed. */
+  Stale?: boolean;
 }
 
 /** The response has ended without a result, so the operation may still succeed. */

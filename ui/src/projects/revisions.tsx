@@ -1,5 +1,6 @@
 // The revisions of a project. Each shows what it has changed, and offers to return to it.
 import { useState } from 'preact/hooks';
+import type { ApiClient } from '../api/client';
 import { Ago } from '../components/age';
 import { ConfirmForm } from '../components/confirm_form';
 import { LoadState } from '../components/page';
@@ -9,9 +10,8 @@ import { secondsOf } from '../text/dates';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { isBusy, rollBack } from './operations';
-import { useOutsideUsers } from './outside_users';
-import { Plan } from './plan';
-import { type PlanEntry, type ProjectSummary, callOrThrow, stackPath } from './project_api';
+import { Plan, Preview } from './plan';
+import { type EditResult, type ProjectSummary, callOrThrow, stackPath } from './project_api';
 
 const msg = defineMessages({
   revision: ['Revision {n}', 'Revisión {n}'],
@@ -21,7 +21,6 @@ const msg = defineMessages({
   none: ['There are no revisions yet. Each deployment adds one.', 'Todavía no hay revisiones. Cada despliegue agrega una.'],
   since: ['Compared with revision {n}. The revisions in between are no longer kept.', 'Comparada con la revisión {n}. Las revisiones intermedias ya no se conservan.'],
   oldest: ['No earlier revision is kept to compare this one with.', 'No se conserva ninguna revisión anterior con la que comparar esta.'],
-  same: ['The services already equal this revision.', 'Los servicios ya coinciden con esta revisión.'],
   back: ['Roll back to revision {n}', 'Volver a la revisión {n}'],
   volumes: ['Volumes keep their current data. A rollback does not undo a database migration.', 'Los volúmenes conservan sus datos actuales. Volver atrás no deshace una migración de la base de datos.'],
   go: ['Roll back', 'Volver atrás'],
@@ -36,31 +35,39 @@ interface Revision {
   Services: number;
 }
 
-function useDiff(Name: string, From: number, To: number) {
-  const { engine } = useViewState().cluster;
-  return useLoad(`${From} ${To}`, async (signal) => (await callOrThrow<{ Plan?: PlanEntry[] }>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? [], { isOnce: true });
+const readDiff = async (engine: ApiClient, Name: string, From: number, To: number, signal: AbortSignal) => (
+  (await callOrThrow<EditResult>(engine, { Name }, 'diff', { From, To }, { signal })).Plan ?? []
+);
+
+/** The home plans for its containers and files as they are now. The revisions say the rest. */
+async function previewRollback(engine: ApiClient, { Name, Kind }: ProjectSummary, latest: number, To: number, signal: AbortSignal): Promise<EditResult> {
+  const [diff, { Warnings = [] }, atHome] = await Promise.all([
+    readDiff(engine, Name, latest, To, signal),
+    engine.post<{ Warnings?: string[] }>(stackPath(Name, `rollback?revision=${To}&dry-run=1`)),
+    Kind === 'project' ? callOrThrow<EditResult>(engine, { Name }, 'preview', { To }, { signal }) : {} as EditResult,
+  ]);
+  const plan = atHome.Plan ? [...atHome.Plan, ...diff.filter(({ kind }) => kind !== 'container')] : diff;
+  return { ...atHome, Plan: plan, Warnings: [...atHome.Warnings ?? [], ...Warnings] };
 }
 
 function Rollback({ project, revision, latest, close }: { project: ProjectSummary; revision: number; latest: number; close: () => void }) {
   const { Name: name } = project;
   const { engine } = useViewState().cluster;
-  const diff = useDiff(name, latest, revision);
-  const check = useLoad('check', () => engine.post<{ Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&dry-run=1`)), { isOnce: true });
-  const outside = useOutsideUsers(project, (service) => Boolean(diff.value?.some((entry) => entry.kind === 'container' && entry.name === `${name}_${service}`)));
+  const preview = useLoad(`${latest} ${revision}`, (signal) => previewRollback(engine, project, latest, revision, signal), { isOnce: true });
   return (
     <ConfirmForm
-      title={msg('back', { n: revision })} effects={[msg(diff.value?.length === 0 ? 'same' : 'volumes')]} warnings={check.error ? [check.error] : [...check.value?.Warnings ?? [], ...outside.warnings]}
-      isReady={Boolean(diff.value && check.value) && outside.isReady} command={`panal stack rollback ${shellQuote(name)} ${revision}`} submitLabel={msg('go')}
-      execute={() => Promise.resolve(void rollBack(engine, name, revision))} close={close}
+      title={msg('back', { n: revision })} effects={[msg('volumes')]} isReady={Boolean(preview.value)} command={`panal stack rollback ${shellQuote(name)} ${revision}`} submitLabel={msg('go')}
+      execute={() => Promise.resolve(void rollBack(engine, project, revision, preview.value ?? {}))} close={close}
     >
-      <LoadState of={diff} />
-      <Plan plan={diff.value ?? []} project={name} />
+      <LoadState of={preview} />
+      {preview.value && <Preview name={name} preview={preview.value} />}
     </ConfirmForm>
   );
 }
 
 function Diff({ name, revision, previous }: { name: string; revision: number; previous: number }) {
-  const diff = useDiff(name, previous, revision);
+  const { engine } = useViewState().cluster;
+  const diff = useLoad(`${previous} ${revision}`, (signal) => readDiff(engine, name, previous, revision, signal), { isOnce: true });
   return (
     <>
       {previous !== revision - 1 && <p class="muted">{msg('since', { n: previous })}</p>}

@@ -12,7 +12,7 @@ import { shellQuote } from '../text/shell_quote';
 import { type Draft, defaultFileName, editOf, emptyDraft, filesOf, mentionedVariables, withFiles, withUploads } from './draft';
 import { Files, type Position } from './files';
 import { deploy, deployWithCredentials, isBusy } from './operations';
-import { Plan } from './plan';
+import { Preview } from './plan';
 import { type Edit, type EditResult, InterruptedError, type Source, type SourceFile, type Target, call } from './project_api';
 
 const msg = defineMessages({
@@ -23,9 +23,6 @@ const msg = defineMessages({
   fillIn: ['These variables need a value: {names}.', 'Estas variables necesitan un valor: {names}.'],
   variables: ['Variables', 'Variables'],
   needed: ['required', 'obligatoria'],
-  noChanges: ['No changes.', 'No hay cambios.'],
-  atHome: ['On {node}: {names}', 'En {node}: {names}'],
-  inSwarm: ['In the swarm: {names}', 'En el swarm: {names}'],
   undone: ['If the deployment fails, it is undone.', 'Si el despliegue falla, se deshace.'],
   same: ['Equivalent command', 'Comando equivalente'],
   discard: ['Discard the edits', 'Descartar los cambios'],
@@ -109,19 +106,6 @@ function VariableFields({ source, draft, missing, change }: { source: Source; dr
   );
 }
 
-export function Preview({ name, preview: { Plan: plan = [], Places = [], Node, FileChanges = [], Warnings = [], Error: error } }: { name: string; preview: EditResult }) {
-  const namesOf = (isInSwarm: boolean) => Places.filter(({ InSwarm = false }) => InSwarm === isInSwarm).map(({ Service }) => Service).join(', ');
-  const places = [namesOf(false) && msg('atHome', { node: Node, names: namesOf(false) }), namesOf(true) && msg('inSwarm', { names: namesOf(true) })];
-  return (
-    <>
-      <Plan plan={plan} project={name} />
-      {!error && !FileChanges.length && plan.every(({ act }) => act === 'keep') && <p>{msg('noChanges')}</p>}
-      <div class="muted small">{[...places, ...FileChanges].map((text) => text && <p key={text}>{text}</p>)}</div>
-      {Warnings.map((text) => <p key={text} class="small">{text}</p>)}
-    </>
-  );
-}
-
 interface Props {
   /** Its name is empty until the user has entered a valid one. */
   target: Target;
@@ -146,7 +130,7 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
   const files = filesOf(source, draft);
   const canSendCredentials = isSwarm && files.length === 1;
   const sendsCredentials = wantsCredentials && canSendCredentials;
-  const edit = { ...editOf(source, draft), Swarm: isSwarm };
+  const edit = { ...editOf(source, draft), Swarm: isSwarm, New: isNew };
   const hasContent = files.some(({ Text, Base64 }) => Base64 ?? Text?.trim());
   const isWorking = isBusy(target.Name);
   const { preview, isCurrent } = usePreview(target, edit, hasContent && target.Name !== '' && !isWorking);
@@ -158,7 +142,8 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
     onUpload?.(uploads);
   };
   const start = async () => {
-    if (await (sendsCredentials ? deployWithCredentials(target.Name, edit) : deploy(cluster.engine, target, edit))) onDeployed(draft);
+    // The preview changes as the user types, so each of its questions needs an answer of its own.
+    if (await (sendsCredentials ? deployWithCredentials : deploy)(cluster.engine, target, edit, { ...preview, Questions: [] })) onDeployed(draft);
   };
   const status = !hasContent ? 'begin' : !target.Name ? 'needsName' : !isCurrent && !isWorking && 'checking';
   return (
