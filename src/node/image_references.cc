@@ -37,14 +37,14 @@ bool ImageReferences::matches(const ImagePeers::ImageNames& image) const {
   return false;
 }
 
-ImageReferences references_in_use(const Store& store) {
+ImageReferences references_in_use(const Store& store, const std::set<std::string>* among) {
   ImageReferences references;
   for (const auto& [id, service] : store.services) {
     references.add(service.spec.task);
     if (service.previous) references.add(service.previous->task);
   }
   for (const RecordedSpec* recorded : specs_with_images(store)) references.add(recorded->spec.task);
-  for (const std::string& id : home_images_in_use(store)) references.add(id);
+  for (const std::string& id : home_images_in_use(store, among)) references.add(id);
   for (const auto& [id, task] : store.tasks)
     if (!is_terminal(task.status.state)) references.add(task.spec);
   return references;

@@ -25,7 +25,8 @@ class ImageReferences {
 };
 
 // Returns the references in the current and previous spec of every service, in the latest revisions of every
-// stack, and in every task that is not in a terminal state.
-ImageReferences references_in_use(const Store& store);
+// stack, and in every task that is not in a terminal state. With `among`, the result is valid only for images
+// whose digests are all in it.
+ImageReferences references_in_use(const Store& store, const std::set<std::string>* among = nullptr);
 
 }  // namespace panal

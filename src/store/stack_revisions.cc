@@ -202,7 +202,7 @@ std::vector<const RecordedSpec*> specs_with_images(const Store& store) {
   std::vector<const RecordedSpec*> specs;
   for (const auto& [stack, history] : store.stacks) {
     if (store.indexes.removed_stacks.members().contains(stack) && !is_pruned_to_nothing(history)) continue;
-    const std::set<uint64_t> revisions = revisions_with_images(history);
+    const auto revisions = history.specs.empty() ? std::set<uint64_t>{} : revisions_with_images(history);
     for (const RecordedSpec& recorded : history.specs)
       if (recorded.last_revision != 0 && is_in_any_revision(recorded, revisions)) specs.push_back(&recorded);
     if (const StackDeployment* active = history.active_deployment())
@@ -211,14 +211,20 @@ std::vector<const RecordedSpec*> specs_with_images(const Store& store) {
   return specs;
 }
 
-std::set<std::string> home_images_in_use(const Store& store) {
+std::set<std::string> home_images_in_use(const Store& store, const std::set<std::string>* among) {
   std::set<std::string> ids;
   const auto add = [&ids](const HomeRelease& release) {
     for (const HomeService& service : release.services) ids.insert(service.image_id);
   };
+  const auto is_relevant = [among](const RecordedHome& recorded) {
+    return !among || std::ranges::any_of(recorded.release.services, [among](const HomeService& service) {
+      return among->contains(service.image_id);
+    });
+  };
   for (const auto& [stack, history] : store.stacks) {
     if (!history.home) continue;
-    const std::set<uint64_t> revisions = revisions_with_images(history);
+    std::set<uint64_t> revisions;
+    if (std::ranges::any_of(history.home_releases, is_relevant)) revisions = revisions_with_images(history);
     for (const RecordedHome& recorded : history.home_releases)
       if (is_in_any_revision(recorded, revisions)) add(recorded.release);
     if (const StackDeployment* active = history.active_deployment();

@@ -36,8 +36,9 @@ uint64_t previous_revision(const StackHistory& history);
 std::set<uint64_t> revisions_with_images(const StackHistory& history);
 // Returns their specs, and those that deployments are about to write, for all stacks.
 std::vector<const RecordedSpec*> specs_with_images(const Store& store);
-// Returns the IDs of the images that those revisions and deployments have at the projects' homes.
-std::set<std::string> home_images_in_use(const Store& store);
+// Returns the IDs of the images that those revisions and deployments have at the projects' homes. With
+// `among`, it may omit other IDs, which saves comparing the revisions of unrelated projects.
+std::set<std::string> home_images_in_use(const Store& store, const std::set<std::string>* among = nullptr);
 
 bool refers_to_network(const StackHistory& history, const std::string& id);
 void drop_old_revisions(StackHistory& history);

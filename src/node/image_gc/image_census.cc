@@ -95,6 +95,13 @@ static std::vector<Node> nodes_to_query(const Store& store, const std::string& c
   return nodes;
 }
 
+static ImageReferences find_references_to(const Store& store, const std::vector<CensusImage>& images) {
+  std::set<std::string> digests;
+  for (const CensusImage& image : images)
+    digests.insert(image.names.digests.begin(), image.names.digests.end());
+  return references_in_use(store, &digests);
+}
+
 // Serves a CensusRequest on a manager. `caller` is the ID of the node that wants to remove the images.
 Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string text) {
   CO_TRY(const ManagerPtr manager, swarm_.require_manager());
@@ -104,7 +111,7 @@ Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string
   CO_TRYV(co_await manager->catch_up());
 
   CensusResponse response;
-  const ImageReferences in_use = references_in_use(manager->store());
+  const ImageReferences in_use = find_references_to(manager->store(), request.images);
   for (const CensusImage& image : request.images)
     if (!in_use.matches(image.names)) response.unused.push_back(image.id);
   if (!request.find_copies || response.unused.empty()) co_return encode_json(response);
@@ -176,7 +183,7 @@ static Task<Result<std::set<std::string>>> select_used(SwarmNode& swarm, std::ve
   if (const ManagerPtr manager = swarm.manager()) {
     // Without a leader, no service can change, and a full disk may be the reason for the prune.
     if (!manager->leader_address().empty()) (void)co_await manager->catch_up();
-    const ImageReferences references = references_in_use(manager->store());
+    const ImageReferences references = find_references_to(manager->store(), images);
     for (const CensusImage& image : images)
       if (references.matches(image.names)) used.insert(image.id);
     co_return used;
