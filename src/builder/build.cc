@@ -212,7 +212,7 @@ Task<Result<std::string>> Build::run(BuildReporter& reporter) {
     CO_TRY(id, co_await squash(target));
   }
   // The last step's image is hidden, like every step image, until it is promoted to a regular image.
-  if (request_.keep_image) CO_TRYV(StepCache(deps_.loop, deps_.images).promote(id));
+  if (request_.keep_image) CO_TRYV(StepCache(deps_.loop, deps_.images).promote(id, stage_images()));
   for (const auto& tag : request_.tags) CO_TRYV(deps_.images.tag(id, tag));
   log::debug("build finished", {{"image", id}, {"tags", join(request_.tags, ",")}});
   co_return id;

@@ -47,6 +47,8 @@ struct Image {
   // For the result of a build step: the image that the step started from, and the step's cache key. The build
   // cache consists of all images that have a key.
   std::string parent, build_key;
+  // For the result of a build: the last steps of its other stages, which are not among its parents.
+  std::vector<std::string> stage_images;
   bool build_step = false;  // an intermediate image of a build
   int64_t cache_hits = 0;
   // When the image was committed or last matched in the build cache, which is pruned in this order.

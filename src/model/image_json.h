@@ -43,6 +43,7 @@ void fields(A& a, Image& i) {
   time_field(a, "TaggedAt", i.tagged_at);
   a.opt("Parent", i.parent);
   a.opt("BuildKey", i.build_key);
+  a.opt("StageImages", i.stage_images);
   a.opt("BuildStep", i.build_step);
   a.opt("CacheHits", i.cache_hits);
   time_field(a, "UsedAt", i.used_at);

@@ -115,18 +115,34 @@ static Task<Result<>> prune_images(ApiDeps& deps, Call& call) {
 // ---- The release
 
 // Returns the images that removing these may delete: themselves, their variants and their build steps.
-static std::set<std::string> with_variants_and_parents(const ImageCatalog& catalog,
-                                                       const std::vector<std::string>& ids) {
+static std::set<std::string> with_variants_and_steps(const ImageCatalog& catalog,
+                                                     const std::vector<std::string>& ids) {
   std::set<std::string> all;
+  std::vector<std::string> pending;
   for (const std::string& id : ids) {
     const auto named = catalog.resolve(id);
     if (!named) continue;
     if (named->multi) all.insert(named->id());
-    for (const NamedImage& variant : catalog.variants_of(*named))
-      for (const Image* image = variant.image; image && all.insert(image->id).second;)
-        image = catalog.get(image->parent);
+    for (const NamedImage& variant : catalog.variants_of(*named)) pending.push_back(variant.image->id);
+  }
+  while (!pending.empty()) {
+    const Image* image = catalog.get(pending.back());
+    pending.pop_back();
+    if (!image || !all.insert(image->id).second) continue;
+    pending.push_back(image->parent);
+    std::ranges::copy(image->stage_images, std::back_inserter(pending));
   }
   return all;
+}
+
+// Adds the steps from which a remaining image was built. Without them, its next build could differ.
+static Images::InUse with_stage_users(const ImageCatalog& catalog, Images::InUse in_use) {
+  return [&catalog, in_use = std::move(in_use)](const std::string& id, bool& running) -> std::string {
+    if (const Image* step = catalog.get(id); step && step->is_hidden())
+      for (const auto& [other, image] : catalog.all())
+        if (std::ranges::count(image.stage_images, id) > 0) return "of a build";
+    return in_use(id, running);
+  };
 }
 
 static Task<Result<>> release_images(ApiDeps& deps, Call& call) {
@@ -135,19 +151,28 @@ static Task<Result<>> release_images(ApiDeps& deps, Call& call) {
   for (const std::string& id : request.ids)
     if (!is_valid_digest(id)) co_return fail(Code::kInvalid, "not a full image ID: " + id);
   const ImageCatalog& catalog = deps.images.catalog();
-  const std::set<std::string> affected = with_variants_and_parents(catalog, request.ids);
-  const ImagePrunePlan plan{
-      .candidates = request.ids,
-      .in_use = find_prune_users(
-          deps, co_await find_service_images(deps.swarm, deps.images, deps.layers, &affected))};
+  const std::set<std::string> affected = with_variants_and_steps(catalog, request.ids);
+  std::set<std::string> stages;
+  for (const std::string& id : affected)
+    if (const Image* image = catalog.get(id))
+      stages.insert(image->stage_images.begin(), image->stage_images.end());
+  auto service_images = co_await find_service_images(deps.swarm, deps.images, deps.layers, &affected);
+  const ImagePrunePlan plan{request.ids,
+                            with_stage_users(catalog, find_prune_users(deps, std::move(service_images)))};
+
   for (const std::string& id : plan.candidates) {
     // An image that has arrived since `affected` was listed has not been checked.
     const auto named = catalog.resolve(id);
-    if (!named || !affected.contains(named->id()) || named->is_hidden() || plan.is_used(named->id()))
-      continue;
+    if (!named || !affected.contains(named->id())) continue;
+    if (named->is_hidden() || plan.is_used(named->id())) continue;
     // An image that cannot be removed is reported as kept.
     (void)co_await deps.images.remove(named->id(), /*force=*/true, Images::Parents::kRemove, plan.in_use);
   }
+  // A step that cannot be removed stays in the build cache.
+  for (const std::string& id : stages)
+    if (deps.images.is_unused_step(id, plan.in_use))
+      (void)co_await deps.images.erase_with_parents(id, Images::Parents::kRemove, plan.in_use);
+
   std::vector<std::string> kept = request.ids;
   std::erase_if(kept, [&catalog](const std::string& id) { return !catalog.resolve(id); });
   co_return co_await call.reply_json(200, JsonObject{{"Kept", json_array(kept)}});

@@ -22,8 +22,18 @@ std::string StepCache::find(const std::string& parent, const std::string& build_
   return newest->id;
 }
 
-Result<> StepCache::promote(const std::string& id) {
+Result<> StepCache::promote(const std::string& id, std::vector<std::string> stage_images) {
   const Image* image = images_.catalog().get(id);
+  // Builds with different stages can have the same result.
+  if (image) std::ranges::copy(image->stage_images, std::back_inserter(stage_images));
+  std::set<std::string> steps;
+  for (const std::string& stage : stage_images)
+    if (const Image* step = images_.catalog().get(stage); step && step->is_hidden() && stage != id)
+      steps.insert(stage);
+  TRYV(images_.catalog().update(id, [ids = std::vector(steps.begin(), steps.end())](Image& result) {
+    return std::exchange(result.stage_images, ids) != ids;
+  }));
+
   // The image is already a regular one. Claiming it keeps it from being removed automatically.
   if (image && !image->build_step) return images_.claim_for_user(id);
   return images_.catalog().update(id, [](Image& step) { return std::exchange(step.build_step, false); });

@@ -19,8 +19,8 @@ class StepCache {
   // is recorded as a use. `platform` must match too, because the first step on scratch has no parent to imply
   // it.
   std::string find(const std::string& parent, const std::string& build_key, const ImagePlatform& platform);
-  // Turns a step image into a regular image at the end of a build.
-  Result<> promote(const std::string& id);
+  // Turns a step image into a regular image at the end of a build, and records the results of its stages.
+  Result<> promote(const std::string& id, std::vector<std::string> stage_images);
   // Returns the size of the layers that no other image uses.
   int64_t unique_size(const Image& image) const { return image.size_bytes - images_.shared_size({&image}); }
 

@@ -46,6 +46,7 @@ static void merge_previous_record(Image& image, const Image& previous) {
   }
   image.build_ref = previous.build_ref;
   image.built_at = previous.built_at;
+  image.stage_images = previous.stage_images;
   if (image.build_key.empty()) {
     image.build_key = previous.build_key;
     image.parent = previous.parent;
@@ -402,20 +403,21 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
   co_return removal;
 }
 
+bool Images::is_unused_step(const std::string& id, const InUse& in_use) const {
+  const Image* step = catalog_.get(id);
+  if (!step || !step->is_hidden() || catalog_.has_children(id)) return false;
+  bool running = false;
+  return !is_pinned(id) && in_use(id, running).empty();
+}
+
 Task<Result<std::vector<std::string>>> Images::erase_with_parents(std::string id, Parents parents,
                                                                   InUse in_use) {
   CO_TRY(const Image* image, find(id));
   std::string parent_id = image->parent;
   CO_TRYV(co_await erase(id));
   std::vector<std::string> deleted = {id};
-  while (parents == Parents::kRemove) {
-    const Image* step = catalog_.get(parent_id);
-    bool running = false;
-    // A hidden image is an untagged build step. The first parent that anything else needs ends the removal.
-    if (!step || !step->is_hidden() || catalog_.has_children(parent_id) || is_pinned(parent_id) ||
-        !in_use(parent_id, running).empty())
-      break;
-    deleted.push_back(std::exchange(parent_id, step->parent));
+  while (parents == Parents::kRemove && is_unused_step(parent_id, in_use)) {
+    deleted.push_back(std::exchange(parent_id, catalog_.get(parent_id)->parent));
     CO_TRYV(co_await erase(deleted.back()));
   }
   co_return deleted;

@@ -103,6 +103,8 @@ class Images {
   Task<Result<>> erase(std::string id);
   // Deletes an image, and with Parents::kRemove also the build steps that only it uses. Returns their IDs.
   Task<Result<std::vector<std::string>>> erase_with_parents(std::string id, Parents parents, InUse in_use);
+  // Returns whether the image is an untagged build step that nothing else needs.
+  bool is_unused_step(const std::string& id, const InUse& in_use) const;
   // Publishes an image event. It includes the image's labels while the image exists, because clients filter
   // by them.
   void publish_event(std::string action, const std::string& id, std::string name);

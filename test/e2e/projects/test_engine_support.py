@@ -99,3 +99,25 @@ class ReleaseTest(OwnHostCase):
         response = self.release(ids["unused"], ids["stopped"], ids["revision"], "sha256:" + "0" * 64)
         self.assertEqual(response.expect().json, {"Kept": [ids["stopped"], ids["revision"]]})
         self.assertEqual(set(self.docker("images", "--format", "{{.Repository}}").lines), {"alpine", "stopped", "revision", "unnamed"})
+
+    def test_the_stages_of_a_released_image_leave_the_build_cache(self):
+        shop = Copy(self.host, "/srv/shop")
+        shop.write("Dockerfile", "FROM alpine AS tools\nRUN cat /proc/sys/kernel/random/uuid > /tool\nFROM tools AS build\nCOPY source /source\nLABEL a=b\n"
+                                 "FROM alpine\nCOPY --from=tools /tool /tool\nCOPY --from=build /source /program\n")
+
+        def build(source):
+            shop.write("source", source)
+            return shop.panal("build", "-q", "-t", "app", ".").check().line
+
+        def count_layers():
+            return len(os.listdir(os.path.join(self.host.data_root, "layers")))
+
+        without_builds = count_layers()
+        old = build("1")
+        with_one_build = count_layers()
+        new = build("22")
+        self.assertEqual(self.release(old).expect().json, {"Kept": []})
+        self.assertEqual(count_layers(), with_one_build)
+        self.assertEqual(build("22"), new)
+        self.release(new).expect()
+        self.assertEqual(count_layers(), without_builds)
