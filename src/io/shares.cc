@@ -164,6 +164,10 @@ Task<Result<Shares::FileSystemPtr>> Shares::locate(const UserPath& path, Operati
     if (!result) break;
     const std::string mount_point = walk->mount_point();
     current = mount_point.empty() ? root : file_system(walk->mounts->at(mount_point));
+    if (current->mount.type == "autofs")
+      operation.has_met_automount = true;
+    else if (current != root && std::ranges::count(operation.mount_points, mount_point) == 0)
+      operation.mount_points.push_back(mount_point);
     result = co_await enter(current, mount_point, operation);
   } while (result && !walk->pending.empty());
 
@@ -180,6 +184,14 @@ Task<Result<>> Shares::reach(UserPaths paths) {
   Operation operation;
   for (const UserPath& path : paths) CO_TRYV(co_await locate(path, operation));
   co_return Result<>{};
+}
+
+Task<Result<std::vector<std::string>>> Shares::list_mount_points(UserPath path) {
+  Operation operation;
+  CO_TRYV(co_await locate(path, operation));
+  // The first walk has triggered the mount, and has the table from before that.
+  if (operation.has_met_automount) CO_TRYV(co_await locate(path, operation));
+  co_return std::move(operation.mount_points);
 }
 
 Task<Result<>> Shares::run_briefly(UserPath path, std::function<void()> job, Duration timeout) {

@@ -56,6 +56,10 @@ class Shares {
   // Waits until the shares on the way to the paths have responded. Call it before a program opens them.
   Task<Result<>> reach(UserPaths paths);
 
+  // Returns the mount points that the path leads through, in that order, without the root. An automount
+  // counts only once its file system is mounted, which this attempts.
+  Task<Result<std::vector<std::string>>> list_mount_points(UserPath path);
+
   // Runs `work(files, path)`, which makes a few system calls and returns a Result.
   template <class Work, class R = std::invoke_result_t<Work, HostFiles&, const std::string&>>
   Task<R> access(UserPath path, Work work, Duration timeout = kShareTimeout) {
@@ -98,6 +102,8 @@ class Shares {
   struct Operation {
     Duration timeout = kShareTimeout;
     std::vector<FileSystemPtr> responded = {};
+    std::vector<std::string> mount_points = {};  // those that it has entered, except automounts
+    bool has_met_automount = false;
   };
 
   FileSystemPtr file_system(const MountedFileSystem& mount);

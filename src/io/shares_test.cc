@@ -96,6 +96,22 @@ TEST_CASE("shares: a hundred operations on a hung share take one thread, and del
   CHECK(f.timeout_count() == 0);
 }
 
+TEST_CASE("shares: the mount points of a path include those of its links, and are unknown on a hung share") {
+  ShareFixture f;
+  f.files.entries["/home/ana/films"] = {{S_IFLNK | 0777}, "../../mnt/other/films"};
+  const auto expect = [&f](std::string path, std::vector<std::string> expected) -> Task<Result<>> {
+    CO_TRY(const auto found, co_await f.shares.list_mount_points(UserPath(path)));
+    CHECK(found == expected);
+    co_return Result<>{};
+  };
+  f.start(expect("/mnt/nas/photos", {}));
+  f.start(expect("/home/ana/films/new", {"/home", "/mnt/other"}));
+  f.start(expect("/srv/data", {}));
+  CHECK(f.results.size() == 2);
+  f.loop.time.advance(kShareTimeout);
+  CHECK(f.timeout_count() == 1);
+}
+
 TEST_CASE("shares: operations fail after the timeout, then at once, and work again when the share returns") {
   ShareFixture f;
   f.access(UserPath("/mnt/nas/photos"));

@@ -147,6 +147,8 @@ enum class DesiredState { kNone, kRunning, kStopped, kRestart, kRemoved };
 std::string_view name_of(DesiredState);
 bool from_name(std::string_view, DesiredState&);
 
+using MountPointsByPath = std::map<std::string, std::vector<std::string>>;
+
 struct ContainerState {
   Phase phase = Phase::kCreated;
   bool oom_killed = false;
@@ -165,6 +167,9 @@ struct ContainerState {
   bool interrupted = false;
   // A starting daemon found this run ended without an exit status, as after a power cut.
   bool was_lost = false;
+  // The host's mount points on the way to each path at which the latest run had data. It is empty outside
+  // Compose, and in records from older releases.
+  MountPointsByPath disks;
   std::string error;
   WallTime started_at, finished_at;
   std::string health;  // "", starting, healthy, unhealthy

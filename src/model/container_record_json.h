@@ -53,6 +53,7 @@ void fields(A& a, ContainerState& s) {
   a.opt("CutShort", s.interrupted);
   a.opt("Lost", s.was_lost);
   a.opt("Cgroup", s.cgroup);
+  a.opt("Disks", s.disks);
   a("ExitCode", s.exit_code);
   a("Error", s.error);
   time_field(a, "StartedAt", s.started_at);

@@ -108,6 +108,7 @@ struct ContainerFacts {
   bool was_lost = false;  // with kExited; see ContainerState::was_lost
   NetworkLoss network_loss = NetworkLoss::kNone;
   std::string network_container;  // with a loss: its name, or its short ID if the node no longer knows that
+  std::string awaited_mount;      // with kNotStarted: it starts by itself once its data is at this path
   bool operator==(const ContainerFacts&) const = default;
 };
 
@@ -155,6 +156,7 @@ void fields(A& a, ContainerFacts& container) {
   a.opt("Lost", container.was_lost);
   a.opt("NetworkLoss", container.network_loss);
   a.opt("NetworkContainer", container.network_container);
+  a.opt("AwaitedMount", container.awaited_mount);
 }
 template <class A>
 void fields(A& a, NodeFacts& facts) {

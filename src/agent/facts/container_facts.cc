@@ -55,6 +55,9 @@ static ContainerStatus status_without_process(const Container& c, const lifecycl
   // The error of a failed start stays in the record after a stop.
   if (c.desired_state == DesiredState::kStopped || c.desired_state == DesiredState::kRestart)
     return ContainerStatus::kStopped;
+  if (memory.hold)
+    return memory.hold->reason == lifecycle::HoldReason::kData ? ContainerStatus::kNotStarted
+                                                               : ContainerStatus::kStarting;
   if (!state.error.empty()) return ContainerStatus::kNotStarted;
   if (state.phase == Phase::kRestarting) {
     if (state.exit_code != 0 || state.interrupted || history.failures() > 0)
@@ -107,7 +110,9 @@ std::optional<ContainerFacts> make_container_facts(const Container& c, const lif
   if (facts.status == ContainerStatus::kStopped) return facts;
   facts.failures = history.failures();
   facts.was_lost = facts.status == ContainerStatus::kExited && c.state.was_lost;
-  if (facts.status == ContainerStatus::kNotStarted) facts.start_error = c.state.error;
+  if (facts.status == ContainerStatus::kNotStarted)
+    facts.start_error = memory.hold ? memory.hold->message : c.state.error;
+  if (memory.hold) facts.awaited_mount = memory.hold->awaited_mount;
   if (!is_up(c.state.phase) || facts.status == ContainerStatus::kRestarting) return facts;
 
   const std::set<uint16_t> published = host_published_ports(c);

@@ -73,6 +73,18 @@ struct ObservedRuns {
 
 }  // namespace
 
+TEST_CASE("container facts: a wait for data is a failed start, and one for a dependency is not") {
+  ObservedRuns web("always");
+  web.start();
+  web.reboot();
+  web.memory.hold = {lifecycle::HoldReason::kDependency, "it waits for db"};
+  CHECK(web.status() == "starting");
+  web.memory.hold = {lifecycle::HoldReason::kData, "it waits for a disk", "/mnt/disk"};
+  CHECK(web.status() == "not-started");
+  CHECK(web.facts()->start_error == "it waits for a disk");
+  CHECK(web.facts()->awaited_mount == "/mnt/disk");
+}
+
 TEST_CASE("container facts: a crash loop has steady facts until a run has lasted") {
   ObservedRuns web("always");
   web.start();

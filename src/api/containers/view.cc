@@ -215,6 +215,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   out["Path"] = c.path;
   out["Args"] = json_array(c.args);
   out["State"] = state_json(c);
+  if (live.memory.hold) out["State"].get_object()["Error"] = live.memory.hold->message;
   out["Image"] = shown_image_id(c);
   for (const auto& [key, file] :
        {std::pair{"ResolvConfPath", "/resolv.conf"}, {"HostnamePath", "/hostname"}, {"HostsPath", "/hosts"}})

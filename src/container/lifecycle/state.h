@@ -13,6 +13,15 @@ namespace panal::lifecycle {
 // that has no recorded run, and completes every recorded removal.
 enum class Activity { kNone, kStarting, kExiting, kRemoving };
 
+enum class HoldReason { kData, kDependency };
+// Why an automatic restart that is due has not begun.
+struct RestartHold {
+  HoldReason reason = HoldReason::kData;
+  std::string message;
+  std::string awaited_mount = {};  // empty if it is unknown whether the data is there
+  bool operator==(const RestartHold&) const = default;
+};
+
 // The part of the state that is lost with the daemon.
 struct Memory {
   Activity activity = Activity::kNone;
@@ -23,6 +32,7 @@ struct Memory {
   Duration backoff{0};  // the latest restart delay; 0 after a manual start or a long run
   // The pending restart is the first after an interruption, such as a reboot, rather than after a failure.
   bool resuming = false;
+  std::optional<RestartHold> hold;  // only in the state kRestarting
   // The last state of the run that is being torn down. Lists show it until the teardown is done.
   std::optional<ContainerState> exiting_run;
   // These describe the start in progress.
@@ -37,7 +47,7 @@ enum class State {
   kPaused,
   kStopping,
   kExiting,
-  kRestarting,  // waits for its backoff or its dependencies
+  kRestarting,  // waits for its backoff, its dependencies or its data
   kExited,
   kRemoving,
   kDead,  // a removal has failed and can be retried

@@ -134,6 +134,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   co_await deps_.logs.rename_legacy_files(live);
   // A start that waits for a share holds no process, mount, address or port yet.
   CO_TRYV(co_await host_.shares.reach(mount_paths(draft)));
+  CO_TRY(MountPointsByPath disks, co_await deps_.disks.locate(draft));
 
   // conmon and the runtime load in parallel with the steps below.
   CO_TRY(const ConmonKind kind, deps_.conmon_pool.kind_of(draft));
@@ -165,6 +166,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   // The process has not started yet. It must find its overlay networks working and its clients attached.
   CO_TRYV(co_await deps_.networking.wait_for_connectivity(draft));
   co_await connect_pending_attaches(host_, live);
+  draft.state.disks = std::move(disks);  // last, because a failed start also stores the draft's state
   co_return Result<>{};
 }
 
@@ -305,6 +307,7 @@ Task<lifecycle::Input> Bundles::reattach(LivePtr live) {
   if (c.state.phase == Phase::kRunning) (void)co_await runtime.start(c.id);
   runtime.watch_container(c.id, host_.paths.dir(c), c.state.pid);
   deps_.mounts.adopt(c);
+  deps_.disks.adopt(live);
   deps_.logs.adopt(live);
   log::info("reattached to a running container", {{"container", c.id}, {"pid", c.state.pid}});
   // A fenced container (execs.h) is frozen too, but does not count as paused.

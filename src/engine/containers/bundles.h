@@ -6,6 +6,7 @@
 #include "engine/containers/container_logs.h"
 #include "engine/containers/container_mounts.h"
 #include "engine/containers/container_networking.h"
+#include "engine/containers/data_disks.h"
 
 namespace panal {
 
@@ -19,11 +20,12 @@ class Bundles {
     EtcFiles& etc_files;
     ContainerMounts& mounts;
     ContainerNetworking& networking;
+    DataDisks& disks;
   };
   Bundles(const ContainerHost& host, Deps deps) : host_(host), deps_(deps) {}
 
   // Creates the init process, which waits for Runtime::start(). `draft` is a copy of the record, which
-  // receives the PID, the cgroup, the hostname, the endpoints and the ports. After a failure, call
+  // receives the PID, the cgroup, the hostname, the endpoints, the ports and the disks. After a failure, call
   // roll_back().
   Task<Result<>> set_up(LivePtr live, Container& draft);
   // Undoes a start that has failed, and releases the clients that wait to attach.

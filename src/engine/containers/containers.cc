@@ -15,13 +15,14 @@ Containers::Containers(Deps deps, ContainerSettings settings)
       links_(records_, deps.networks),
       etc_files_(host_, {records_, deps.networks, deps.networks.resolver(), links_}),
       mounts_(host_, {deps.events, deps.images, deps.volumes, records_}),
+      disks_(host_, records_, deps.volumes),
       networking_(host_, {deps.networks, records_, events_, etc_files_}),
       streams_(host_, events_),
-      bundles_(host_, {records_, conmon_pool_, logs_, links_, etc_files_, mounts_, networking_}),
+      bundles_(host_, {records_, conmon_pool_, logs_, links_, etc_files_, mounts_, networking_, disks_}),
       execs_(host_, {records_, events_, links_, conmon_pool_}),
       health_checks_(deps.loop, execs_),
       remover_(host_, {deps.images, deps.volumes, records_, conmon_pool_, execs_, before_removal}),
-      driver_(host_, {records_, events_, bundles_, health_checks_, remover_}),
+      driver_(host_, {records_, events_, bundles_, health_checks_, remover_, disks_}),
       lifecycle_(host_, {records_, events_, driver_}),
       mount_resolver_(host_, {deps.images, deps.volumes, records_}),
       creator_(host_, {deps.images, deps.networks, records_, events_, conmon_pool_, links_, mount_resolver_}),
@@ -110,7 +111,7 @@ void Containers::shutdown() {
 bool Containers::is_idle() const {
   return lifecycle_.is_idle() && driver_.is_idle() && remover_.is_idle() && health_checks_.is_idle() &&
          execs_.is_idle() && mounts_.is_idle() && networking_.is_idle() && logs_.is_idle() &&
-         conmon_pool_.is_idle();
+         conmon_pool_.is_idle() && disks_.is_idle();
 }
 
 }  // namespace panal

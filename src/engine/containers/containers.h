@@ -99,6 +99,7 @@ class Containers {
   ContainerLinks links_;
   EtcFiles etc_files_;
   ContainerMounts mounts_;
+  DataDisks disks_;
   ContainerNetworking networking_;
   ContainerStreams streams_;
   Bundles bundles_;

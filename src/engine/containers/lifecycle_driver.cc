@@ -9,7 +9,8 @@ namespace panal {
 LifecycleDriver::LifecycleDriver(const ContainerHost& host, Deps deps)
     : host_(host),
       deps_(deps),
-      restarts_(host.loop, deps.records, std::bind_front(&LifecycleDriver::restart, this)) {}
+      restarts_(host, {deps.records, deps.disks, std::bind_front(&LifecycleDriver::restart, this),
+                       std::bind_front(&LifecycleDriver::set_hold, this)}) {}
 
 void LifecycleDriver::shutdown() {
   exiting_ = true;
@@ -96,7 +97,7 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
     deps_.events.emit(live->record, event->action, event->attributes);
   if (std::holds_alternative<NotifyWaiters>(action)) deps_.events.notify_changed(*live);
   if (const auto* schedule = std::get_if<ScheduleRestart>(&action)) restarts_.schedule(live, schedule->delay);
-  if (std::holds_alternative<CancelRestart>(action)) restarts_.cancel_timer(live->record.id);
+  if (std::holds_alternative<CancelRestart>(action)) restarts_.cancel(live);
   if (std::holds_alternative<AnnounceStart>(action)) announce_start(live);
   if (std::holds_alternative<StartHealthChecks>(action))
     deps_.health_checks.start(live, std::bind_front(&LifecycleDriver::report_health, this));
@@ -182,6 +183,14 @@ Task<Result<>> LifecycleDriver::remove(Operation& operation, lifecycle::Delete a
   if (removed) co_return co_await step(operation, lifecycle::Deleted{});
   CO_TRYV(co_await step(operation, lifecycle::DeletionFailed{}));
   co_return fail(wrap("container " + operation.live->record.id, removed.error()));
+}
+
+void LifecycleDriver::set_hold(LiveContainer& live, std::optional<lifecycle::RestartHold> hold) {
+  if (hold)
+    log::info("delaying the restart of a container",
+              {{"container", live.record.id}, {"reason", hold->message}});
+  live.memory.hold = std::move(hold);
+  deps_.events.notify_changed(live);
 }
 
 Task<void> LifecycleDriver::restart(LivePtr live) {

@@ -18,6 +18,7 @@ class LifecycleDriver {
     Bundles& bundles;
     HealthChecks& health_checks;
     ContainerRemover& remover;
+    DataDisks& disks;
   };
   LifecycleDriver(const ContainerHost& host, Deps deps);
 
@@ -57,6 +58,8 @@ class LifecycleDriver {
   Task<Result<>> await_exit(Operation& operation, lifecycle::AwaitExit action);
   Task<Result<>> tear_down(Operation& operation, lifecycle::TearDown action);
   Task<Result<>> remove(Operation& operation, lifecycle::Delete action);
+
+  void set_hold(LiveContainer& live, std::optional<lifecycle::RestartHold> hold);
 
   // These report inputs for which no client waits.
   Task<void> restart(LivePtr live);

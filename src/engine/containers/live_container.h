@@ -79,6 +79,7 @@ class LiveContainer {
   std::vector<std::shared_ptr<PendingAttach>> pending_attaches;  // belongs to ContainerStreams
   std::map<std::string, ExecPtr> execs;                          // belongs to Execs
   std::set<RootfsLease*> leases;                                 // belongs to ContainerMounts
+  std::optional<MonoTime> hold_ended;                            // belongs to RestartScheduler
   LogActivity log;                                               // belongs to ContainerLogs
 };
 using LivePtr = std::shared_ptr<LiveContainer>;

@@ -6,7 +6,7 @@ static bool is_in_transition(const LiveContainer& live) {
   using lifecycle::State;
   const State state = live.state();
   if (state == State::kStarting || state == State::kExiting) return true;
-  if (state == State::kRestarting && live.memory.resuming) return true;
+  if (state == State::kRestarting && live.memory.resuming) return !live.memory.hold;
   // `docker restart` is between its stop and its start.
   return live.pending_restarts > 0 && !is_up(live.record.state.phase) && !live.removed;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "container/start_order.h"
 #include "engine/images/pull.h"
 #include "image/reference.h"
 #include "model/stack.h"
@@ -14,7 +15,6 @@
 #include "recovery/node/replacement.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
-#include "recovery/node/standalone_order.h"
 
 namespace panal::project_restore {
 namespace {

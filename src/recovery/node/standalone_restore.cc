@@ -5,13 +5,13 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "ca/http_ingress/local_store.h"
+#include "container/start_order.h"
 #include "engine/images/pull.h"
 #include "engine/networks/properties.h"
 #include "image/reference.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
-#include "recovery/node/standalone_order.h"
 #include "swarm/spec/rehearsal.h"
 
 namespace panal {

@@ -4,9 +4,9 @@
 
 #include "base/json.h"
 #include "base/path.h"
+#include "container/start_order.h"
 #include "recovery/node/mount_labels.h"
 #include "recovery/node/standalone_format.h"
-#include "recovery/node/standalone_order.h"
 
 namespace panal {
 

@@ -51,7 +51,7 @@ static void limit_task_facts(std::map<std::string, PortFacts>& tasks) {
 
 static void limit_container_facts(ContainerFacts& container) {
   for (std::string* name : {&container.id, &container.name, &container.image, &container.project,
-                            &container.service, &container.network_container})
+                            &container.service, &container.network_container, &container.awaited_mount})
     printable_fact(*name, kMaxFactNameBytes).swap(*name);  // An assignment could keep the old capacity.
   printable_fact(container.start_error, kMaxFactErrorBytes).swap(container.start_error);
   for (const auto& [site, port] : std::exchange(container.unserved_sites, {}))

@@ -2,63 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "sim/engine/boot_cases.h"
 #include "sim/engine/checker.h"
-#include "sim/engine/harness.h"
 
 namespace panal::engine_sim {
 
 namespace {
 
 constexpr uint16_t kHostPort = 8080;
-
-// Sends one request at a time and waits for its response. A failed request is a violation.
-class Script : public Harness {
- public:
-  Script(uint64_t seed, bool verbose) : Harness(seed, verbose) {
-    start_daemon();
-    run_until_idle();
-  }
-
-  Containers& containers() const { return daemon().containers; }
-  // Returns null if there is no such container. The result is valid until the daemon restarts.
-  LivePtr find(const std::string& name) const { return containers().records().find(name).value_or(nullptr); }
-
-  void run(const std::string& name, HostConfig host = {}) { send(create_and_start(name, std::move(host))); }
-  // Loses power at the request's I/O call number `call`. Returns false if the request makes fewer calls.
-  bool send_with_power_loss(Task<Result<>> request, uint64_t call) {
-    daemon().io.crash_at = daemon().io.calls + call;
-    power_fails_with_next_crash = true;
-    daemon().requests.spawn(ignore_result(std::move(request)));
-    run_until_idle();
-    daemon().io.crash_at = 0;
-    return !std::exchange(power_fails_with_next_crash, false);
-  }
-  void send(Task<Result<>> request) {
-    daemon().requests.spawn(expect_success(machine, std::move(request)));
-    run_until_idle();
-  }
-  void send_allowing_failure(Task<Result<>> request) {
-    daemon().requests.spawn(ignore_result(std::move(request)));
-    run_until_idle();
-  }
-  void expect(bool holds, const std::string& violation) {
-    if (!holds) machine.violate(violation);
-  }
-
- private:
-  static Task<void> ignore_result(Task<Result<>> request) { (void)co_await std::move(request); }
-  static Task<void> expect_success(Machine& machine, Task<Result<>> request) {
-    if (const auto result = co_await std::move(request); !result) machine.violate(result.error().message);
-  }
-  Task<Result<>> create_and_start(std::string name, HostConfig host) {
-    Containers& engine = containers();
-    ContainerConfig config;
-    config.image = kImageId;
-    config.cmd = std::vector<std::string>{"app"};
-    CO_TRY(const auto created, co_await engine.create(name, std::move(config), std::move(host), {}));
-    co_return co_await engine.lifecycle().start(engine.records().get(created.id));
-  }
-};
 
 // The latency of `docker run --rm` depends on this: one write each for the creation, the start and the exit,
 // then the deletion, and no sync.
@@ -265,11 +216,6 @@ void exit_of_namespace_owner_without_daemon(Script& script) {
   script.run("next");
 }
 
-struct FixedCase {
-  const char* name;
-  void (*run)(Script&);
-};
-
 constexpr FixedCase kFixedCases[] = {
     {"docker run --rm", run_with_auto_remove},
     {"disconnect on a full disk", disconnect_on_full_disk},
@@ -288,7 +234,9 @@ constexpr FixedCase kFixedCases[] = {
 }  // namespace
 
 std::string run_fixed_cases(uint64_t seed, bool verbose) {
-  for (const auto& [name, run] : kFixedCases) {
+  std::vector<FixedCase> cases(std::begin(kFixedCases), std::end(kFixedCases));
+  std::ranges::copy(boot_cases(), std::back_inserter(cases));
+  for (const auto& [name, run] : cases) {
     Script script(seed, verbose);
     run(script);
     check_resources(script.machine, script.daemon());

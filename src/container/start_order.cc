@@ -1,16 +1,12 @@
-#include "recovery/node/standalone_order.h"
+#include "container/start_order.h"
 
 #include <functional>
 
 #include "base/path.h"
 #include "base/text.h"
+#include "container/compose_labels.h"
 
 namespace panal {
-
-static std::string compose_label_of(const Container& c, const std::string& name) {
-  const auto label = c.config.labels.find("com.docker.compose." + name);
-  return label == c.config.labels.end() ? "" : label->second;
-}
 
 // Returns IDs, names and "PROJECT:SERVICE", each with whether it must be healthy.
 static std::map<std::string, bool> list_start_references(const Container& c) {
@@ -19,9 +15,9 @@ static std::map<std::string, bool> list_start_references(const Container& c) {
     if (mode.starts_with("container:")) references[mode.substr(mode.find(':') + 1)] = false;
   for (const std::string& link : c.host.links) references[clean_path(link.substr(0, link.find(':')))] = false;
   // Each entry is SERVICE:CONDITION:RESTART.
-  for (const std::string& entry : split(compose_label_of(c, "depends_on"), ','))
+  for (const std::string& entry : split(compose_label(c, "depends_on"), ','))
     if (!entry.empty())
-      references[compose_label_of(c, "project") + ":" + entry.substr(0, entry.find(':'))] =
+      references[compose_label(c, "project") + ":" + entry.substr(0, entry.find(':'))] =
           entry.contains(":service_healthy");
   return references;
 }
@@ -31,7 +27,7 @@ std::vector<StartStep> plan_start_order(const std::vector<const Container*>& con
   for (size_t i = 0; i < containers.size(); ++i) {
     const Container& c = *containers[i];
     for (const std::string& key :
-         {c.id, c.name, compose_label_of(c, "project") + ":" + compose_label_of(c, "service")})
+         {c.id, c.name, compose_label(c, "project") + ":" + compose_label(c, "service")})
       indexes.emplace(key, i);
   }
 

@@ -1,8 +1,8 @@
-#include "recovery/node/standalone_order.h"
+#include "container/start_order.h"
 
 namespace panal {
 
-TEST_CASE("restored containers start after what they depend on, also with a cycle") {
+TEST_CASE("containers start after what they depend on, also with a cycle") {
   const auto service = [](const std::string& project, const std::string& name,
                           const std::string& depends_on) {
     Container c;

@@ -1,4 +1,4 @@
-// Decides in which order restored containers start. It does no I/O.
+// Decides in which order containers start after a restore or a boot. It does no I/O.
 #pragma once
 #include "model/container.h"
 
