@@ -29,7 +29,8 @@ struct BundlesFixture : NetworkingFixture {
   ConmonPool pool{host};
   ContainerLogs logs{loop, host.settings};
   ContainerMounts mounts{host, {events, images, volumes, records}};
-  Bundles bundles{host, {records, pool, logs, links, etc_files, mounts, networking}};
+  DataDisks disks{host, records, volumes};
+  Bundles bundles{host, {records, pool, logs, links, etc_files, mounts, networking, disks}};
 
   bool is_host_clean() const {
     return machine.processes.empty() && machine.mounts.empty() && machine.namespaces.empty() &&
@@ -44,7 +45,9 @@ struct ExecsFixture : test::SimulatedHost {
 
 struct RestartsFixture : test::SimulatedHost {
   std::vector<std::string> restarted;
-  RestartScheduler scheduler{loop, records, std::bind_front(&RestartsFixture::restart, this)};
+  DataDisks disks{host, records, volumes};
+  RestartScheduler scheduler{host,
+                             {records, disks, std::bind_front(&RestartsFixture::restart, this), nullptr}};
 
   Task<void> restart(LivePtr live) {
     restarted.push_back(live->record.name);
@@ -212,7 +215,7 @@ TEST_CASE("restart scheduler: a restart waits for its delay and for the end of a
   f.scheduler.schedule(cancelled, 1s);
   f.scheduler.schedule(f.add(f.container("early")), 1s);
   f.scheduler.schedule(f.add(f.container("late")), 1min);
-  f.scheduler.cancel_timer(cancelled->record.id);
+  f.scheduler.cancel(cancelled);
 
   const auto suspend = [&]() -> Task<void> {
     const auto guard = co_await f.scheduler.suspend();
