@@ -44,6 +44,8 @@ struct ProjectJobRequest {
   std::vector<std::string> removed_variables = {};
   std::string node_id = {};
   bool has_no_home = false, pulls = false;
+  bool is_new = false;                     // The request must not change an existing project.
+  std::string shown = {};                  // the digest of the plan that the user has seen
   std::vector<std::string> accepted = {};  // questions
   uint64_t from = 0, to = 0;               // revisions
 
@@ -82,6 +84,8 @@ void fields(A& a, ProjectJobRequest& request) {
   a("NodeID", request.node_id);
   a("Swarm", request.has_no_home);
   a("Pull", request.pulls);
+  a("New", request.is_new);
+  a("Shown", request.shown);
   a("Accepted", request.accepted);
   a("From", request.from);
   a("To", request.to);

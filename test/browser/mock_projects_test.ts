@@ -127,6 +127,19 @@ clusterTest('a running stack opens with its warnings, and a deployment shows its
   assert.match(await page.locator('.steps').innerText(), /web has exited\s+no such <i>table<\/i>/);
 });
 
+clusterTest('a deployment shows a plan that has changed, and goes on with that one', { hash: '#/projects/tienda/source', world: withStack }, async (page) => {
+  const changes = [{ field: 'ports', before: '8080:80', after: '8081:80' }];
+  const Plan = [{ act: 'recreate', kind: 'container', name: 'tienda_web', changes }, { act: 'restart', kind: 'container', name: 'vecino', guest: true }];
+  await page.route('**/tienda/deploy', (route) => {
+    const { Shown } = route.request().postDataJSON() as { Shown?: string };
+    return route.fulfill(result(Shown === 'second' ? { Unchanged: true } : { Stale: true, Digest: 'second', Plan, FileChanges: ['write /srv/.env'] }));
+  });
+  await deploy(page).click();
+  assert.match(await page.locator('.steps.is-asking').innerText(), /plan has changed[^]*8080:80 → 8081:80[^]*vecino[^]*outside the project[^]*write \/srv\/.env/);
+  await page.getByRole('button', { name: 'Continue' }).click();
+  await page.getByRole('heading', { name: 'Nothing has changed' }).waitFor();
+});
+
 function withBackedUpStack(): World {
   const world = withStack();
   world.resources.backups.status.Target = '/mnt/nas';

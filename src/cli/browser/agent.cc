@@ -1,6 +1,7 @@
 #include "cli/browser/agent.h"
 
 #include "cli/browser/edit.h"
+#include "cli/browser/review.h"
 #include "cli/command/daemon_job.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/compose/swarm/single_writes.h"
@@ -147,7 +148,7 @@ Result<JsonObject> run_project_job(const ProjectJob& job) {
   if (job.action == ProjectAction::kDiff) return diff_project(ctx.client, job);
   TRY(const Target target, find_target(ctx, job));
   if (job.action == ProjectAction::kPreview || job.action == ProjectAction::kDeploy)
-    return job.request.to == 0 ? deploy_edit(ctx, target, job) : prepare_rollback(ctx, job);
+    return review_and_deploy(ctx, target, job);
   ProjectParts parts(ctx, target);
   if (job.action == ProjectAction::kRemove) return parts.remove();
   TRYV(parts.read());

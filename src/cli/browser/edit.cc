@@ -9,7 +9,6 @@
 #include "client/swarm.h"
 #include "compose/spec/scalars.h"
 #include "compose/stack/stack.h"
-#include "compose/stack/upload.h"
 #include "project/home/edit.h"
 #include "project/machine/local_disk.h"
 
@@ -37,7 +36,10 @@ JsonArray describe_home_plan(const std::string& name, const project::Preparation
   };
   for (const project::ContainerChange& change : preparation.changes)
     add(compose::scoped_name(name, change.service), change);
-  for (const std::string& guest : preparation.guests) add(guest, {project::ContainerAction::kRestart});
+  for (const std::string& guest : preparation.guests) {
+    add(guest, {project::ContainerAction::kRestart});
+    plan.back().get_object()["guest"] = true;
+  }
   return plan;
 }
 
@@ -87,9 +89,12 @@ class EditDeployer {
     // A dry run pulls nothing, so it may miss a newer image.
     if (result && report_.is_unchanged && !report_.adopts && !(project_.is_dry_run && project_.pulls))
       out["Unchanged"] = true;
-    if (!report_.preparation.missing_variables.empty())
-      out["MissingVariables"] = to_json(report_.preparation.missing_variables);
-    if (!result) add_error(result.error().message, out);
+    if (const std::vector<std::string>& missing = report_.preparation.missing_variables; !missing.empty()) {
+      out["MissingVariables"] = to_json(missing);
+      out["Error"] = "the project needs these variables: " + join(missing, ", ");
+    } else if (!result) {
+      add_error(result.error().message, out);
+    }
     return out;
   }
 
@@ -116,9 +121,7 @@ class EditDeployer {
     for (const std::string& warning : project.warnings) warnings_.push_back(shorten_paths(warning));
     std::vector<std::string>& missing = report_.preparation.missing_variables;
     missing.assign(project.unset_variables.begin(), project.unset_variables.end());
-    return missing.empty()
-               ? Result<>{}
-               : fail(Code::kInvalid, "the project needs these variables: " + join(missing, ", "));
+    return missing.empty() ? Result<>{} : fail(Code::kInvalid, "variables are missing");
   }
 
   JsonObject describe_preview() const {
@@ -143,11 +146,11 @@ class EditDeployer {
     for (const SourceText& file : request_.edit.files) {
       const size_t at = message.find("/" + file.name + ":");
       if (at == message.npos || file.name.size() < longest) continue;
-      const compose::Diagnostic position =
-          compose::parse_diagnostic(message.substr(at + file.name.size() + 2));
+      const std::vector<std::string> parts = split(message.substr(at + file.name.size() + 2), ':');
       longest = file.name.size();
       out["File"] = file.name;
-      if (position.line > 0) out.insert({{"Line", position.line}, {"Column", position.column}});
+      if (parts.size() > 2 && parse_int(parts[0]) && parse_int(parts[1]))
+        out.insert({{"Line", *parse_int(parts[0])}, {"Column", *parse_int(parts[1])}});
     }
     out["Error"] = shorten_paths(message);
   }

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import socket
 
 import cluster
@@ -31,7 +32,17 @@ class Browser:
         """Returns the deployment's result."""
         result = self.check("deploy", project, **body)
         assert "Deployment" in result, result
-        path = f"/panal/stacks/{project}/deployments/{result['Deployment']}"
+        return self.follow(result["Deployment"], project)
+
+    def agree_and_deploy(self, **body):
+        """Accepts the questions of the preview."""
+        return self.deploy(Accepted=self.check("preview", **body)["Questions"], **body)
+
+    def roll_back(self, revision):
+        return self.follow(self.api("POST", f"/panal/stacks/shop/rollback?revision={revision}&follow=1&wait=1", {}).expect().json["ID"])
+
+    def follow(self, deployment, project="shop"):
+        path = f"/panal/stacks/{project}/deployments/{deployment}"
         until(lambda: self.api("GET", path).expect().json["Result"] != "open", "the deployment ends", cluster.PATIENCE)
         return self.api("GET", path).json["Result"]
 
@@ -47,6 +58,11 @@ class Browser:
 
 def files(**texts):
     return [{"Name": name.replace("_", "."), "Text": text} for name, text in texts.items()]
+
+
+def changes(preview):
+    """Returns the changed fields of each entry in the plan."""
+    return {(entry["act"], entry["name"]): {change["field"]: (change["before"], change["after"]) for change in entry.get("changes", [])} for entry in preview["Plan"]}
 
 
 class BrowserTest(ProjectCase):
@@ -148,6 +164,140 @@ class BrowserTest(ProjectCase):
         self.assertEqual([change["name"] for change in reader.check("diff", From=0, To=1)["Plan"]], ["shop_web"])
 
 
+class ReviewTest(ProjectCase):
+    """What happens is what the page has shown, and nothing is lost without a question."""
+
+    def setUp(self):
+        super().setUp()
+        self.browser = Browser(self.manager.api)
+
+    def create(self, texts, **body):
+        """Returns the new project's directory."""
+        self.assertEqual(self.browser.deploy(Files=files(**texts), New=True, **body), "succeeded")
+        return Copy(self.manager, self.browser.check("source")["Directory"])
+
+    def edit(self, name, text):
+        return [{**self.browser.files().get(name, {"Name": name}), "Text": text}]
+
+    def password(self):
+        return self.manager.exec("shop-web-1", "sh", "-c", "echo $PW").line
+
+    def keeper(self, command="touch /data/rows && sleep 999"):
+        """A project with data, and the password that belongs to it."""
+        self.addCleanup(self.panal, "volume", "rm", "shop_data")
+        self.addCleanup(self.panal, "stack", "rm", "shop")
+        return compose_file({"volumes": {"data": {}}}, web=service(command, volumes=["data:/data"], environment=["PW=${PW}"]))
+
+    def test_an_undo_returns_the_files_of_a_removed_project(self):
+        text = self.keeper()
+        home = self.create({"compose_yaml": text, "_env": "PW=original"})
+        self.browser.check("remove")
+        self.assertEqual(self.browser.agree_and_deploy(Files=files(compose_yaml=self.keeper("false"), _env="PW=new"), New=True), "restored")
+        self.assertEqual((home.read("compose.yaml"), home.read(".env"), containers(self.manager)), (text, "PW=original", {}))
+        self.assertEqual(self.browser.agree_and_deploy(Files=files(compose_yaml=text), New=True), "succeeded")
+        self.assertEqual(self.password(), "original")
+
+    def test_stored_variables_stay_with_the_data_and_say_what_they_hide(self):
+        text = self.keeper()
+        self.create({"compose_yaml": text}, Variables={"PW": "typed"})
+        self.browser.check("remove")
+        self.assertEqual(self.browser.agree_and_deploy(Files=files(compose_yaml=text), New=True), "succeeded")
+        self.assertEqual(self.password(), "typed")
+
+        rotated = self.edit(".env", "PW=rotated")
+        (question,) = self.browser.check("deploy", Files=rotated)["Questions"]
+        self.assertIn("a new value for PW, but the one that is stored", question)
+        self.assertEqual(self.browser.agree_and_deploy(Files=rotated, RemovedVariables=["PW"]), "succeeded")
+        self.assertEqual(self.password(), "rotated")
+
+    def test_a_plan_that_has_changed_is_shown_again(self):
+        def text(port, **others):
+            return compose_file(web=service(ports=[f"{port}:80"]), **others)
+
+        home = self.create({"compose_yaml": text(8080, cache=service())})
+        before, shown = runs(self.manager), self.browser.check("preview")
+        self.assertEqual(shown["Plan"], [])
+        home.write("compose.yaml", text(8081))
+        self.assertEqual(set(changes(self.browser.check("preview", Pull=True))), {("recreate", "shop_web"), ("remove", "shop_cache")})
+
+        stale = self.browser.check("deploy", Shown=shown["Digest"])
+        self.assertEqual((stale["Stale"], "Deployment" in stale, runs(self.manager)), (True, False, before))
+        self.assertRegex(" -> ".join(changes(stale)["recreate", "shop_web"]["ports"]), "8080.* -> .*8081")
+        self.assertEqual(self.browser.deploy(Shown=stale["Digest"]), "succeeded")
+        self.assertEqual(set(runs(self.manager)), {"shop-web-1"})
+
+    def test_a_plan_has_both_images_and_the_guests(self):
+        self.panal("tag", "alpine", "alpine:next").check()
+        self.addCleanup(self.panal, "rmi", "alpine:next")
+        self.create({"compose_yaml": compose_file(web=service())})
+        self.panal("run", "-d", "--name", "guest", "--stop-signal", "KILL", "--network", "container:shop-web-1", "alpine", "sleep", "999").check()
+        self.addCleanup(self.panal, "rm", "-f", "guest")
+        preview = self.browser.check("preview", Files=self.edit("compose.yaml", compose_file(web=service(image="alpine:next"))))
+        self.assertRegex(" -> ".join(changes(preview)["recreate", "shop_web"]["image"]), "^alpine.* -> alpine:next")
+        self.assertEqual([(entry["act"], entry["name"]) for entry in preview["Plan"] if entry.get("guest")], [("restart", "guest")])
+
+    def test_a_rollback_names_its_files_and_needs_consent(self):
+        def text(*volumes):
+            return compose_file(web=service(volumes=["./settings.json:/settings.json", *volumes]))
+
+        home = self.create({"compose_yaml": text(), "settings_json": "1"})
+        self.assertEqual(self.browser.deploy(Files=self.edit("settings.json", "2") + self.edit("compose.yaml", text("./data:/data"))), "succeeded")
+        self.assertIn("write " + home.directory + "/settings.json", self.browser.check("preview", To=1)["FileChanges"])
+
+        self.manager.exec("shop-web-1", "sh", "-c", "printf 3 > /settings.json; touch /data/rows").check()
+        before, preview = runs(self.manager), self.browser.check("preview", To=1)
+        (saved,) = re.findall(r"settings.json differs on the node.* kept as (\S+)\.$", "\n".join(preview["Questions"]), re.MULTILINE)
+        self.assertIn("starts with nothing at /data", str(preview["Questions"]))
+        self.assertEqual(self.browser.check("deploy", To=1)["Questions"], preview["Questions"])
+        self.assertNotEqual(self.browser.roll_back(1), "succeeded")
+        self.assertEqual(runs(self.manager), before)
+
+        preview = self.browser.check("preview", To=1)
+        agreed = self.browser.check("deploy", To=1, Accepted=preview["Questions"], Shown=preview["Digest"])
+        self.assertEqual((agreed["Questions"], "Stale" in agreed), ([], False))
+        self.assertEqual(self.browser.roll_back(1), "succeeded")
+        self.assertEqual((home.read("compose.yaml"), home.read("settings.json"), home.read(saved)), (text(), "1", "3"))
+
+    def test_a_removal_includes_the_services_of_a_profile(self):
+        home = self.copy()
+        home.describe(web=service(), tools=service(profiles=["tools"]))
+        home.panal("compose", "--profile", "tools", "up", "-d").check()
+        self.assertIn("already exists", self.browser.run("deploy", Files=files(compose_yaml=compose_file(web=service())), New=True)["Error"])
+        self.assertEqual(self.browser.agree_and_deploy(), "succeeded")
+        self.browser.check("remove")
+        self.assertEqual(containers(self.manager), {})
+
+    def test_a_new_project_cannot_take_a_name(self):
+        self.create({"compose_yaml": compose_file(web=service())})
+        before, other = runs(self.manager), files(compose_yaml=compose_file(site=service()))
+        for action in ("preview", "deploy"):
+            for body in ({}, {"Swarm": True}):
+                self.assertIn("already exists", self.browser.run(action, Files=other, New=True, **body)["Error"])
+        self.assertEqual(runs(self.manager), before)
+
+    def test_a_new_project_names_the_node_of_a_removed_one(self):
+        worker = self.cluster.host(2)
+        worker.load("alpine")
+        pasted = files(compose_yaml=compose_file(web=service("echo run >> /data/rows && sleep 999", volumes=["./data:/data"])))
+        self.assertEqual(self.browser.deploy(Files=pasted, New=True, NodeID="node2"), "succeeded")
+        self.browser.check("remove")
+        for action in ("preview", "deploy"):
+            (question,) = self.browser.check(action, Files=pasted, New=True)["Questions"]
+            self.assertIn("Node node2 has an earlier project named shop", question)
+        self.assertEqual(containers(self.manager), {})
+        self.assertEqual(self.browser.agree_and_deploy(Files=pasted, New=True, NodeID="node2"), "succeeded")
+        self.assertEqual(worker.exec("shop-web-1", "cat", "/data/rows").lines, ["run", "run"])
+        self.browser.check("remove")
+        self.assertEqual(self.browser.deploy(Files=pasted, New=True, Accepted=[question]), "succeeded")
+
+    def test_an_undo_leaves_a_stopped_project_stopped(self):
+        text = compose_file(web=service())
+        home = self.create({"compose_yaml": text})
+        self.browser.check("stop")
+        self.assertEqual(self.browser.deploy(Files=self.edit("compose.yaml", compose_file(web=service("false")))), "restored")
+        self.assertEqual((set(containers(self.manager)), runs(self.manager), home.read("compose.yaml")), ({"shop-web-1"}, {}, text))
+
+
 class SingleServerTest(GitCase):
     def test_a_project_without_its_files_keeps_its_data(self):
         def text(*volumes, command="sleep 999"):
@@ -211,7 +361,7 @@ class SingleServerTest(GitCase):
         text = compose_file(app=service(env_file=["stack.env"]), db=service(environment=["PW=${PW:-changeme}", "ZONE=${ZONE:-none}"]))
         browser = Browser(self.manager.api)
         pasted = files(compose_yaml=text, stack_env="PW=mine", _env="ZONE=home")
-        self.assertEqual(browser.deploy(Files=pasted, Accepted=browser.check("deploy", Files=pasted)["Questions"]), "succeeded")
+        self.assertEqual(browser.deploy(Files=pasted, New=True, Accepted=browser.check("deploy", Files=pasted, New=True)["Questions"]), "succeeded")
         self.assertEqual(browser.deploy(Files=[{**browser.files()["compose.yaml"], "Text": text.replace("999", "998")}]), "succeeded")
         self.assertEqual(self.manager.exec("shop-db-1", "sh", "-c", "echo $PW $ZONE").line, "mine home")
         self.assertEqual(self.manager.exec("shop-app-1", "sh", "-c", "echo $PW").line, "mine")
