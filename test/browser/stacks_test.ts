@@ -74,8 +74,7 @@ step('a changed file shows its plan and updates the stack', async (page) => {
   await page.locator('.beside').getByText('saludos:1 → saludos:2').waitFor();
   await page.getByLabel('Send my registry credentials to the nodes').check();
   await page.getByText('--with-registry-auth').waitFor();
-  const [request] = await Promise.all([page.waitForRequest('**/stacks/deploy'), deploy(page)]);
-  assert.equal((request.postDataJSON() as { login: boolean }).login, true);
+  await Promise.all([page.waitForRequest('**/stacks/deploy'), deploy(page)]);
   await openTab(page, 'Services');
   await waitUntil('two run', () => service(page, 'web').innerText(), (text) => /2 of 2\s+saludos:2/.test(text), timeoutMs);
 });

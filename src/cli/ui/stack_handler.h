@@ -1,6 +1,6 @@
-// Handles the /stacks routes of the web UI. It deploys a Compose file from the browser with the code of
-// `panal stack deploy`. The file cannot read local files or environment variables; see
-// compose/stack/upload.h.
+// Deploys a stack's single file from the browser with the code of `panal stack deploy`, for the sake of the
+// user's registry credentials. The file is loaded here, so that the daemon cannot choose which credentials it
+// gets. It cannot read local files or environment variables; see compose/stack/upload.h.
 #pragma once
 #include "cli/command/session.h"
 #include "io/stream.h"
@@ -13,12 +13,9 @@ class StackHandler {
   // `session` belongs to the `ui` command and must outlive the handler.
   StackHandler(AsioLoop& loop, const Session& session) : loop_(loop), session_(session) {}
 
-  // Handles a request that the caller has authenticated:
-  //   POST /stacks/look {stack, text, values} returns the variables, errors and planned changes.
-  //   POST /stacks/export {stack} returns a Compose file for the running stack.
-  //   POST /stacks/deploy {stack, text, values, prune, login}, POST /stacks/rollback {stack, revision} and
-  //   POST /stacks/remove {stack} stream a {told} or {warning} line for each step, and end with {done} or
-  //   {fault}. The fault has `undone` if the earlier specs work again.
+  // Handles POST /stacks/deploy {stack, text, values}, which the caller has authenticated. It streams a
+  // {told} or {warning} line for each step, and ends with {done} or {fault}. The fault has `undone` if the
+  // earlier specs work again.
   Task<void> handle(HttpExchange& http);
 
  private:

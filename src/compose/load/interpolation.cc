@@ -86,16 +86,12 @@ class Interpolator {
     const Interpolator inner(lookup_, depth_ + 1);
     // "+" yields the operand if the variable is set. "-" yields it if the variable is unset, and "?" then
     // fails with the operand as the message.
-    if (op == '+' && !is_set) lookup_.on_default(name, "");
     if (op == '+') return is_set ? inner.expand(rest.substr(1)) : std::string();
     if (is_set) return *value;
     // A stack file keeps $NAME in an operand as it is, unless the operand also contains a ${...}.
     const bool is_literal = lookup_.has_literal_defaults && !rest.contains("${");
     TRY(std::string operand, is_literal ? Result<std::string>(rest.substr(1)) : inner.expand(rest.substr(1)));
-    if (op == '-') {
-      lookup_.on_default(name, operand);
-      return operand;
-    }
+    if (op == '-') return operand;
     lookup_.on_missing(name);
     return fail(Code::kNotFound, "required variable " + name + " is missing a value" +
                                      (operand.empty() ? "" : ": " + operand));

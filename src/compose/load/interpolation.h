@@ -16,10 +16,6 @@ struct VariableLookup {
   std::function<std::optional<std::string>(const std::string&)> value;
   // Called for each variable that is unset and has no default, and for an empty one in ${NAME:?message}.
   std::function<void(const std::string&)> on_missing = [](const std::string&) {};
-  // Called for each unset variable that has a default, with the text that replaces it. The web UI's list of a
-  // file's variables gets its defaults this way.
-  std::function<void(const std::string& name, const std::string& operand)> on_default =
-      [](const std::string&, const std::string&) {};
   // `docker stack deploy` does not expand the default in ${NAME:-default}. A default that contains a nested
   // ${...} is still expanded as a whole.
   bool has_literal_defaults = false;

@@ -14,7 +14,6 @@ namespace {
 // a path such as "../.." stays below the prefix.
 constexpr std::string_view kVirtualDir = "/virtual root/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
 constexpr std::string_view kVirtualDirPrefix = "/virtual root/";
-constexpr std::string_view kStdinName = "(standard input)";
 
 std::unexpected<Error> file_reference_error(const YamlMark& mark, const std::string& path) {
   const std::string position =
@@ -81,14 +80,6 @@ Result<Project> load_upload(const UploadedFile& upload) {
   options.name = upload.stack;
   options.working_dir = kVirtualDir;
   options.environment = upload.values;
-  std::vector<std::string> missing;
-  bool has_home = false;
-  for (const UploadVariable& variable : list_upload_variables(upload)) {
-    if (variable.is_missing) missing.push_back(variable.name);
-    has_home |= variable.name == "HOME";
-  }
-  // Paths that start with "~" then resolve below kVirtualDir, so check_host_paths() rejects them.
-  if (!has_home) options.environment["HOME"] = kVirtualDir;
   const std::string dot_env_path = options.working_dir + "/.env";
   // "-" is the uploaded text. The loader always looks for `.env`, so that file is reported as absent instead
   // of forbidden.
@@ -97,25 +88,12 @@ Result<Project> load_upload(const UploadedFile& upload) {
     if (path == dot_env_path) return fail(Code::kNotFound, path);
     return file_reference_error({}, path);
   };
-  // If variables are missing, load without interpolation, so that errors in the file itself are reported
-  // first.
-  options.skip_interpolation = !missing.empty();
   TRY(Project project, load_stack(options, read));
-  if (!missing.empty()) return fail(Code::kInvalid, "required variables are not set: " + join(missing, ", "));
+  if (const std::vector missing(project.unset_variables.begin(), project.unset_variables.end());
+      !missing.empty())
+    return fail(Code::kInvalid, "required variables are not set: " + join(missing, ", "));
   TRYV(check_host_paths(project));
   return project;
-}
-
-// Splits "(standard input):LINE:COLUMN: MESSAGE". The file name and the position may be absent.
-Diagnostic parse_diagnostic(const std::string& message) {
-  std::string_view rest = message;
-  if (rest.starts_with(kStdinName)) rest.remove_prefix(std::min(rest.size(), kStdinName.size() + 1));
-  const size_t first = rest.find(':'), second = rest.find(':', first + 1);
-  if (first == rest.npos || second == rest.npos) return {std::string(rest), 0, 0};
-  const auto line = parse_int(std::string(rest.substr(0, first)));
-  const auto column = parse_int(std::string(rest.substr(first + 1, second - first - 1)));
-  if (!line || !column) return {std::string(rest), 0, 0};
-  return {std::string(trim(rest.substr(second + 1))), static_cast<int>(*line), static_cast<int>(*column)};
 }
 
 }  // namespace panal::compose

@@ -40,10 +40,11 @@ TEST_CASE("uploaded file: a reference to a file is rejected with its position") 
 
 TEST_CASE("uploaded file: host paths must be absolute") {
   CHECK(load_text(kWeb + "    volumes: ['/srv/data:/data', 'data:/more']\nvolumes: {data: {}}\n"));
-  for (const char* path : {"./data", "../data", "../../../data", "~/data"})
+  for (const char* path : {"./data", "../data", "../../../data"})
     CHECK(rejection_of(kWeb + "    volumes: ['" + path + ":/data']\n").contains("services.web.volumes"));
   CHECK(
       rejection_of(kWeb + "    volumes: ['${D}:/data']\n", {{"D", "./x"}}).contains("services.web.volumes"));
+  CHECK(rejection_of(kWeb + "    volumes: ['~/data:/data']\n").contains("needs a home directory"));
   const std::string bind = "volumes: {d: {driver_opts: {type: none, o: bind, device: ./d}}}\n";
   CHECK(rejection_of(kWeb + "    volumes: ['d:/data']\n" + bind).contains("volumes.d.driver_opts.device"));
 }
@@ -56,52 +57,6 @@ TEST_CASE("uploaded file: variables come only from the upload") {
   CHECK(environment_of(load_text(text, {{"PANAL_TEST_SECRET", "given"}}), "B") == "two");
   CHECK(environment_of(load_text(kWeb + "    environment: [PANAL_TEST_SECRET]\n"), "PANAL_TEST_SECRET") ==
         "(unset)");
-}
-
-TEST_CASE("uploaded file: interpolated variables are listed first, in order of appearance") {
-  const std::string text =
-      "services:\n  web:\n    image: nginx:${TAG:-1}\n    environment: [TOKEN, 'U=${USER_NAME:?who}', "
-      "'X=${DB:-${HOST}}']\nsecrets: {p: {environment: PASSWORD}}\n";
-  const auto variables = list_upload_variables({text, "shop", {}});
-  REQUIRE(variables.size() == 6);
-  CHECK(variables[0].name == "TAG");
-  CHECK(variables[0].default_value == "1");
-  CHECK_FALSE(variables[0].is_missing);
-  CHECK(variables[1].name == "USER_NAME");
-  CHECK(variables[1].is_missing);
-  CHECK(variables[3].name == "HOST");
-  CHECK(variables[3].is_missing);
-  CHECK(variables[4].name == "PASSWORD");
-  CHECK(variables[4].is_secret);
-  CHECK(variables[5].name == "TOKEN");
-  CHECK_FALSE(variables[5].is_missing);
-  // If a variable has a value, the variables in its default are not required.
-  const auto with_values =
-      list_upload_variables({text, "shop", {{"DB", "db"}, {"USER_NAME", "ana"}, {"PASSWORD", "x"}}});
-  for (const UploadVariable& variable : with_values) CHECK_FALSE_MESSAGE(variable.is_missing, variable.name);
-}
-
-TEST_CASE("uploaded file: a variable is secret even if a config uses it too") {
-  const auto variables = list_upload_variables(
-      {"secrets: {a: {environment: KEY}}\nconfigs: {b: {environment: KEY}}\n", "shop", {}});
-  REQUIRE(variables.size() == 1);
-  CHECK(variables[0].is_secret);
-}
-
-TEST_CASE("uploaded file: errors have a line and a column") {
-  const Diagnostic typo = parse_diagnostic(rejection_of("services:\n  web:\n    imagee: nginx\n"));
-  CHECK(typo.line == 3);
-  CHECK(typo.column == 5);
-  CHECK(typo.message.contains("image"));
-  const Diagnostic syntax = parse_diagnostic(rejection_of("services:\n  web: [\n"));
-  CHECK(syntax.line > 0);
-  CHECK_FALSE(syntax.message.contains("standard input"));
-  const Diagnostic first =
-      parse_diagnostic(rejection_of("services:\n  web:\n    image: a:${TAG}\n    portss: []\n"));
-  CHECK_MESSAGE(first.line == 4, first.message);
-  const Diagnostic none = parse_diagnostic("required variables are not set: A, B");
-  CHECK(none.line == 0);
-  CHECK(none.message == "required variables are not set: A, B");
 }
 
 }  // namespace panal::compose

@@ -120,7 +120,7 @@ class ImageDigestTest(EngineCase):
             self.assertNotEqual(result.code, 0, result)
             self.assertIn("the tasks would run the old image", result.out + result.err)
         page = Page(self.host, "--no-browser").enter()
-        preview = page.ask("POST", "/stacks/look", {"stack": "shop", "text": stack_file(f"shop-web:2@{digest}")}).expect()
+        preview = page.ask("POST", "/engine/panal/projects/shop/preview", {"Files": [{"Name": "compose.yaml", "Text": stack_file(f"shop-web:2@{digest}")}]}).expect()
         self.assertIn(b"the tasks would run the old image", preview.body)
         self.assertEqual(self.image(), before)
         self.assertIn("to run shop-web:2, remove the digest", self.panal(f"service create -d --name other --replicas 0 shop-web:2@{digest}").check().err)

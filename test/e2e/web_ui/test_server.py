@@ -278,11 +278,11 @@ class ChangesTest(SwarmCase):
         text = ("services: {web: {image: hostname, deploy: {replicas: 0}, configs: [plain, versioned]}}\n"
                 "configs: {plain: {content: old}, versioned: {content: old, labels: {panal.versions: '2'}}}\n")
         self.assertIn(b'"done":true', page.ask("POST", "/stacks/deploy", {"stack": "app", "text": text}).expect().body)
-        self.addCleanup(page.ask, "POST", "/stacks/remove", {"stack": "app"})
+        self.addCleanup(page.ask, "POST", "/engine/panal/projects/app/remove", {})
         self.docker("config", "create", "foreign", "-", input="old").check()
         text = text.replace("configs: {", "configs: {foreign: {name: foreign, content: old}, ").replace("[plain,", "[foreign, plain,")
-        preview = page.ask("POST", "/stacks/look", {"stack": "app", "text": text.replace("old", "new")}).expect()
-        plan = json.loads(preview.body.splitlines()[-1])["plan"]
+        preview = page.ask("POST", "/engine/panal/projects/app/preview", {"Files": [{"Name": "compose.yaml", "Text": text.replace("old", "new")}]}).expect()
+        plan = json.loads(preview.body.splitlines()[-1])["Result"]["Plan"]
         self.assertEqual({entry["name"]: entry["act"] for entry in plan if entry["kind"] == "config"}, {"foreign": "stuck", "app_plain": "update", "app_versioned": "update"})
 
     def test_a_stack_from_the_page_sees_no_file_and_no_variable_of_this_machine(self) -> None:
@@ -294,17 +294,18 @@ class ChangesTest(SwarmCase):
             texts = [web + f"    env_file: {file.name}\n", web + f"    env_file: [{{path: {file.name}, required: false}}]\n", web + f"    extends: {{file: {file.name}, service: x}}\n",
                      f"include: [{file.name}]\n" + web, web + f"    configs: [c]\nconfigs: {{c: {{file: {file.name}}}}}\n", web + f"    secrets: [c]\nsecrets: {{c: {{file: {file.name}}}}}\n"]
             for text in texts:
-                for route in ("look", "deploy"):
-                    with self.subTest(text=text, route=route):
-                        answer = page.ask("POST", f"/stacks/{route}", {"stack": "sent", "text": text}).expect()
-                        self.assertTrue(json.loads(answer.body.splitlines()[-1])["fault"]["needs_files"])
-                        self.assertNotIn(b"of-this-machine", answer.body)
+                with self.subTest(text=text):
+                    answer = page.ask("POST", "/stacks/deploy", {"stack": "sent", "text": text}).expect()
+                    self.assertIn("the web UI cannot read files", json.loads(answer.body.splitlines()[-1])["fault"]["message"])
+                    self.assertNotIn(b"of-this-machine", answer.body)
+        unset = page.ask("POST", "/stacks/deploy", {"stack": "sent", "text": web + "    hostname: ${SECRET}\n"}).expect()
+        self.assertIn(b"required variables are not set: SECRET", unset.body)
         sent = {"stack": "sent", "text": web + "    environment: [SECRET, 'B=${SECRET:-none}']\n"}
         for headers, status in (({"X_Panal_Session": None}, 401), ({"Origin": "http://example.com"}, 403)):
             self.assertEqual(page.ask("POST", "/stacks/deploy", sent, **headers).status, status)
         self.assertEqual(self.docker("service", "ls", "-q", "--filter", "label=com.docker.stack.namespace=sent").out, "")
         self.assertIn(b'"done":true', page.ask("POST", "/stacks/deploy", sent).expect().body)
-        self.addCleanup(page.ask, "POST", "/stacks/remove", {"stack": "sent"})
+        self.addCleanup(page.ask, "POST", "/engine/panal/projects/sent/remove", {})
         environment = page.ask("GET", "/engine/services/sent_web").expect().json["Spec"]["TaskTemplate"]["ContainerSpec"]["Env"]
         self.assertEqual(environment, ["B=none", "SECRET"])
 
@@ -314,7 +315,7 @@ class ChangesTest(SwarmCase):
                 "  second: {image: hostname, depends_on: {first: {condition: service_healthy}}}\n")
         connection = http.client.HTTPConnection("127.0.0.1", page.port, timeout=LONGEST_WAIT * SLOW)
         connection.request("POST", "/stacks/deploy", json.dumps({"stack": "late", "text": text}), {"X-Panal-Session": page.token})
-        self.addCleanup(page.ask, "POST", "/stacks/remove", {"stack": "late"})
+        self.addCleanup(page.ask, "POST", "/engine/panal/projects/late/remove", {})
         answer = connection.getresponse()
         while b"late_first" not in answer.readline():
             pass

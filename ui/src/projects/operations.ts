@@ -109,7 +109,7 @@ interface StackStep {
 export function deployWithCredentials(engine: ApiClient, target: Target, edit: Edit, agreement: Agreement): Promise<boolean> {
   return run(target.Name, 'deployment', async (update, current) => {
     if (!await agree(target.Name, (consent) => call(engine, target, 'preview', { ...edit, ...consent }), agreement, update)) return;
-    await new ApiClient('/stacks').follow<StackStep>('/deploy', { stack: target.Name, text: edit.Files?.[0]?.Text, values: edit.Variables, prune: true, login: true }, ({ told, warning, done, fault }) => {
+    await new ApiClient('/stacks').follow<StackStep>('/deploy', { stack: target.Name, text: edit.Files?.[0]?.Text, values: edit.Variables }, ({ told, warning, done, fault }) => {
       if (told) update({ output: `${current().output}${told}\n` });
       if (warning) update({ warnings: [...current().warnings, warning] });
       if (done) update({ state: 'done' });
