@@ -83,6 +83,7 @@ Task<Result<>> ProjectServices::handle_home_job(std::string mode, Call& call) {
 Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order,
                                                     std::shared_ptr<CancelToken> cancel) {
   // The Docker API does not tell a container that a person has stopped from one that has failed.
+  co_await facts_.refresh();
   std::vector<std::string> stopped;
   for (const stacks::HomeContainer& container : observe(order.project))
     if (!container.is_up && container.facts.status == ContainerStatus::kStopped)

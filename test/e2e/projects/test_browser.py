@@ -293,8 +293,9 @@ class ReviewTest(ProjectCase):
     def test_an_undo_leaves_a_stopped_project_stopped(self):
         text = compose_file(web=service())
         home = self.create({"compose_yaml": text})
+        broken = self.edit("compose.yaml", compose_file(web=service("false")))
         self.browser.check("stop")
-        self.assertEqual(self.browser.deploy(Files=self.edit("compose.yaml", compose_file(web=service("false")))), "restored")
+        self.assertEqual(self.browser.deploy(Files=broken), "restored")
         self.assertEqual((set(containers(self.manager)), runs(self.manager), home.read("compose.yaml")), ({"shop-web-1"}, {}, text))
 
 
