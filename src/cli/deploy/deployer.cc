@@ -368,6 +368,15 @@ class ProjectDeployer {
 
   // ---- The deployment
 
+  static Result<> check_swarm_plan(const compose::Plan& plan) {
+    for (const compose::PlannedChange& change : plan)
+      if (!change.error.empty() || !change.obstacle.empty())
+        return fail(Code::kInvalid, fmt::format("the swarm would reject a change of {}, or could not run its "
+                                                "tasks; nothing was changed",
+                                                change.name));
+    return {};
+  }
+
   Result<int> preview() {
     if (!session_)
       std::ranges::for_each(format_places(preparation_.places, node_name_), cli::print_escaped_line);
@@ -381,10 +390,7 @@ class ProjectDeployer {
       if (consent_.covers(consequence)) cli::print_escaped_line(consequence.text);
     for (const Consequence& question : report_.questions)
       cli::print_escaped_line("The deployment would ask first: " + question.text);
-    if (std::ranges::any_of(
-            plan, [](const auto& change) { return !change.error.empty() || !change.obstacle.empty(); }))
-      return fail(Code::kInvalid,
-                  "the swarm would reject a change, or could not run a task; nothing was changed");
+    TRYV(check_swarm_plan(plan));
     report_.is_unchanged =
         compose::changes_nothing(plan) && preparation_.changes.empty() && preparation_.file_changes.empty();
     if (!report_.is_unchanged)
@@ -412,8 +418,9 @@ class ProjectDeployer {
 
   Json make_project_json() const {
     if (!session_) return JsonObject();
-    const bool is_moving = session_->request().is_move && project_.is_dry_run;
-    return JsonObject{{"NodeID", is_moving && !info_.home->node_id.empty() ? info_.home->node_id : node_id_},
+    // The swarm accepts a new home only after the removal of the old one.
+    const bool has_home = info_.home && info_.service_count > 0 && !info_.home->node_id.empty();
+    return JsonObject{{"NodeID", has_home ? info_.home->node_id : node_id_},
                       {"Release", to_json(preparation_.release)},
                       {"Present", preparation_.present ? to_json(*preparation_.present) : nullptr},
                       {"Steps", to_json(swarm_->home_steps())}};
@@ -424,7 +431,10 @@ class ProjectDeployer {
     compose::Turn turn(ctx_.client, name_, options_);
     TRYV(turn.wait());
     if (is_move) {
+      TRY(const compose::Plan plan, swarm_->preview(make_project_json()));
+      TRYV(check_swarm_plan(plan));
       TRY(const auto warnings, api_.remove_home());
+      info_.home.reset();
       for (const std::string& warning : warnings) options_.warn(warning);
     } else {
       TRYV(prepare_again(turn.predecessor()));

@@ -262,7 +262,7 @@ class SharedStateTest(GitCase):
         self.follow("--yes").check()
         Copy(self.manager, self.manager.data_root + "/projects/home/apps/site").write(".env", "TAG=1\nPASSWORD=secret\n")
         self.repository.push({"apps/site/.env": "TAG=2\n", "apps/flat/compose.yaml": compose_file(web=service(volumes=["../../shared:/shared:ro"]))})
-        self.assertIn("keeps its own version of apps/site/.env", self.sync().out)
+        self.assertIn("apps/site/.env, which differs from your copy", self.sync().out)
         self.assertEqual(self.states(), {"site": "question", "flat": "failed"})
         self.panal("git", "redeploy", "--yes", "site").check()
         self.repository.push({"apps/site/compose.override.yaml": compose_file(web={"hostname": "other"})})
@@ -280,7 +280,7 @@ class SharedStateTest(GitCase):
         refused = self.follow()
         self.assertFails(refused, "named stays as it is")
         self.assertIn('add "name: mine"', refused.out)
-        self.assertIn("extra runs, but no commit reaches it", refused.out)
+        self.assertIn("extra runs, but no deployment reaches it", refused.out)
         Copy(self.manager, "/home/user").panal("compose", "-p", "old", "down").check()
         self.wait(lambda: self.states()["old"] == "changed", "the removal of the containers shows")
 
@@ -301,7 +301,7 @@ class SharedStateTest(GitCase):
         self.sync()
         self.assertEqual(self.states(), {"site": "question"})
         accepted = self.follow("--yes").check().out
-        self.assertIn("extra runs, but no commit reaches it", accepted)
+        self.assertIn("extra runs, but no deployment reaches it", accepted)
 
     def test_a_service_moves_between_projects_in_one_commit(self) -> None:
         moved = service(container_name="player", ports=["8080:80"])

@@ -1,0 +1,215 @@
+"""The rules of a project hold when a person copies, renames and edits it, and runs other tools in between."""
+
+import os
+import shutil
+
+from git.base import GitCase
+from projects.fixture import Copy, ProjectCase, compose_file, containers, runs, service
+
+DATA = {"volumes": {"data": {}}}
+
+
+class RulesCase(ProjectCase):
+    managers, workers = 1, 1
+
+    def read(self, script, name="shop-web-1"):
+        return self.manager.exec(name, "sh", "-c", script).check().out.strip()
+
+    def build(self, version, instructions=""):
+        image = self.copy(1, "/home/user/image")
+        image.write("Dockerfile", f"FROM alpine\nENV VERSION={version}\n{instructions}")
+        image.panal("build", "-q", "-t", "app", ".").check()
+        self.addCleanup(self.docker, "rmi", "-f", "app")
+
+
+class DirectoryTest(RulesCase):
+    def test_a_copy_with_data_is_named_and_the_last_run_decides(self):
+        shop = self.copy()
+        shop.describe(web=service(volumes=["./data:/data"]))
+        shop.write("data/orders", "old")
+        shop.deploy().check()
+        shop.panal("compose", "down").check()
+        copy = self.copy(1, "/home/user/disk/shop")
+        shop.run("cp", "-a", ".", copy.directory).check()
+        self.assertFails(copy.deploy("--yes"), "runs from /home/user/shop", "--directory /home/user/disk/shop")
+
+        copy.panal("compose", "up", "-d").check()
+        self.read("echo new > /data/orders")
+        copy.deploy().check()
+        self.assertFails(shop.deploy("--yes"), "runs from /home/user/disk/shop")
+        shutil.rmtree(shop.path(""))
+        self.panal("stack", "rollback", "shop", "1").check()
+        self.assertEqual(self.read("cat /data/orders"), "new")
+
+    def test_a_move_changes_the_mounts_and_no_value(self):
+        shop = self.copy()
+        for command in ("sleep 1", "sleep 2"):
+            shop.describe(web=service(command + "000", volumes=["./data:/home/user/shop/data"], environment={"DATA": "/home/user/shop/data"}))
+            shop.deploy().check()
+        self.read("echo 42 > $DATA/orders")
+        moved = self.copy(1, "/home/user/disk")
+        moved.run("mv", shop.directory, ".").check()
+        self.copy(1, "/home/user/disk/shop").deploy("--directory", ".").check()
+        self.panal("stack", "rollback", "shop", "1").check()
+        self.assertEqual(self.read("echo $DATA $(cat $DATA/orders)"), "/home/user/shop/data 42")
+
+    def test_a_move_checks_the_swarms_part_before_it_removes_a_container(self):
+        laptop = self.copy(2)
+        laptop.describe(web=service())
+        laptop.deploy().check()
+        before = runs(self.manager)
+        laptop.describe({"secrets": {"token": {"external": True}}}, web=service(), api=service(deploy={"replicas": 2}, secrets=["token"]))
+        self.assertFails(laptop.deploy("--yes", "--node", "node2"), 'secret "token"')
+        self.assertEqual(runs(self.manager), before)
+
+    def test_a_project_does_not_stay_in_the_volume_of_another_tool(self):
+        self.docker("volume", "create", "checkouts").check()
+        self.addCleanup(self.docker, "volume", "rm", "checkouts")
+        checkout = Copy(self.manager, self.manager.inspect("checkouts", "volume")["Mountpoint"] + "/shop")
+        laptop = self.copy(2)
+        for copy in (checkout, laptop):
+            copy.describe(web=service(volumes=["./data:/data"]))
+        checkout.panal("compose", "up", "-d").check()
+        self.addCleanup(checkout.panal, "compose", "down")
+        self.read("echo 42 > /data/orders")
+        self.assertFails(laptop.deploy("--yes"), "has its data in the volume checkouts")
+
+
+class InputTest(RulesCase):
+    def test_an_edit_of_a_mounted_file_restarts_only_its_container(self):
+        shop = self.copy()
+        shop.describe(web=service("cp /app.conf /loaded; sleep 999", volumes=["./app.conf:/app.conf:ro"]), db=service())
+        shop.write("app.conf", "one")
+        shop.deploy().check()
+        before = runs(self.manager)
+        shop.write("app.conf", "two")
+        self.assertIn("restart container web\n  files: app.conf", shop.deploy().check().out)
+        self.assertEqual((self.read("cat /loaded"), runs(self.manager)["shop-db-1"]), ("two", before["shop-db-1"]))
+        self.assertIn("up to date", shop.deploy().check().out)
+
+    def test_every_file_follows_a_sender_without_git(self):
+        laptop = self.copy(2)
+        for version in ("1", "2"):
+            laptop.write("compose.prod", compose_file(web=service(hostname="host" + version, environment=["SIGNUPS=${SIGNUPS}"])))
+            laptop.write(".env", "SIGNUPS=" + version)
+            laptop.deploy("-f", "compose.prod").check()
+            self.assertEqual(self.read("echo $(hostname) $SIGNUPS"), f"host{version} {version}")
+
+    def test_a_service_keeps_the_image_that_compose_last_ran(self):
+        shop = self.copy()
+        shop.describe(web=service(image="app"))
+        self.build(1)
+        shop.deploy().check()
+        self.build(2)
+        shop.panal("compose", "up", "-d").check()
+        shop.panal("compose", "down").check()
+        shop.deploy().check()
+        self.assertEqual(self.read("echo $VERSION"), "2")
+
+    def test_an_undo_returns_the_tag_and_a_network_that_was_connected_by_hand(self):
+        shop = self.copy()
+        shop.describe(web=service('[ $$VERSION = 1 ] && sleep 999', image="app", build="."))
+        shop.write("Dockerfile", "FROM alpine\nENV VERSION=1\n")
+        self.addCleanup(self.docker, "rmi", "-f", "app")
+        shop.deploy().check()
+        image = self.manager.inspect("app", "image")["Id"]
+        self.docker("network", "create", "shared").check()
+        self.addCleanup(self.docker, "network", "rm", "shared")
+        self.docker("network", "connect", "shared", "shop-web-1").check()
+        self.addCleanup(self.docker, "network", "disconnect", "shared", "shop-web-1")
+        shop.write("Dockerfile", "FROM alpine\nENV VERSION=2\n")
+        self.assertFails(shop.deploy(), "leaves the network shared", "--yes")
+        self.assertEqual(self.manager.inspect("app", "image")["Id"], image)
+        self.assertFails(shop.deploy("--yes"), "exited with code 1", code=2)
+        self.assertEqual(self.manager.inspect("app", "image")["Id"], image)
+        self.assertIn("shared", containers(self.manager)["shop-web-1"]["NetworkSettings"]["Networks"])
+
+
+class DataTest(RulesCase):
+    def deploy_with_data(self, shop, **fields):
+        shop.describe(DATA, web=service(volumes=["data:/data"], **fields))
+        shop.deploy().check()
+        self.addCleanup(self.docker, "volume", "rm", "-f", "shop_data")
+        self.addCleanup(self.panal, "stack", "rm", "shop")
+        self.read("echo 42 > /data/orders")
+        return runs(self.manager)
+
+    def test_yes_does_not_accept_a_deleted_mount_or_a_renamed_project(self):
+        shop = self.copy()
+        before = self.deploy_with_data(shop)
+        shop.describe(web=service())
+        self.assertFails(shop.deploy("--yes"), "no longer mounts shop_data", "--abandon-data")
+        shop.describe(DATA, web=service(volumes=["data:/data"]))
+        os.rename(shop.path("").rstrip("/"), self.manager.path("/home/user/store"))
+        self.assertFails(self.copy(1, "/home/user/store").deploy("--yes"), "shop_data belongs to the project shop", "--abandon-data")
+        self.assertEqual((runs(self.manager), containers(self.manager, "store")), (before, {}))
+
+    def test_a_new_volume_of_the_image_may_hide_the_data(self):
+        shop = self.copy()
+        self.build(1)
+        before = self.deploy_with_data(shop, image="app")
+        self.build(2, "VOLUME /var/lib/db")
+        self.assertFails(shop.deploy("--pull", "--yes"), "nothing at /var/lib/db", "--abandon-data")
+        self.assertEqual(runs(self.manager), before)
+
+    def test_a_rollback_to_a_deleted_path_needs_an_answer(self):
+        shop = self.copy()
+        for disk in ("/home/user/old", "/home/user/new"):
+            self.copy(1, disk).write("orders", "42")
+            shop.describe(web=service(volumes=[disk + ":/data"]))
+            shop.deploy().check()
+        shutil.rmtree(self.manager.path("/home/user/old"))
+        self.assertFails(self.panal("stack", "rollback", "--yes", "shop"), "moves from /home/user/new to /home/user/old")
+        self.assertEqual(self.read("cat /data/orders"), "42")
+        self.panal("stack", "rollback", "--abandon-data", "shop").check()
+        self.assertEqual(self.read("ls /data"), "")
+
+    def test_stored_variables_stay_with_the_data_of_a_removed_project(self):
+        shop = self.copy()
+        shop.describe(web=service(volumes=["./data:/data"], environment=["PASSWORD=${PASSWORD:?}"]))
+        shop.deploy("--env", "PASSWORD=secret").check()
+        self.read("echo 42 > /data/orders")
+        self.panal("stack", "rm", "shop").check()
+        shop.deploy().check()
+        self.assertEqual(self.read("echo $PASSWORD"), "secret")
+
+
+class FollowedTest(GitCase):
+    def test_a_tilde_is_the_home_of_the_person_who_set_the_source_up(self):
+        ana = Copy(self.manager, "/home/ana")
+        ana.write("data/orders", "42")
+        self.repository.push({"apps/site/compose.yaml": compose_file(web=service(volumes=["~/data:/data"]))})
+        ana.deploy("--follow", f"{self.url}#main:apps/*", "--token-file", self.token_file, "--yes", HOME="/home/ana").check()
+        self.assertEqual(self.manager.exec("site-web-1", "cat", "/data/orders").out, "42")
+
+    def test_a_commit_follows_a_deployment_that_ran_during_its_build(self):
+        def release(version, step):
+            return {"compose.yaml": compose_file(web=service(image="site", build=".", hostname=version)), "Dockerfile": f"FROM alpine\nRUN {step}\n"}
+
+        def push(files):
+            self.repository.push({"apps/site/" + name: text for name, text in files.items()})
+
+        push(release("one", "true"))
+        self.follow("--yes").check()
+        push(release("three", "sleep 4321; true"))
+        self.manager.api("POST", "/panal/git/sync").expect()
+        self.wait(lambda: self.manager.run_in("pgrep", "-fx", "sleep 4321").code == 0, "the build runs")
+        laptop = Copy(self.cluster.switch, "/home/user/site", self.manager)
+        for name, text in release("two", "true").items():
+            laptop.write(name, text)
+        laptop.deploy("--yes").check()
+        self.manager.run_in("kill", self.manager.run_in("pgrep", "-fx", "sleep 4321").line).check()
+        self.sync().check()
+        self.assertEqual(self.manager.exec("site-web-1", "hostname").line, "three")
+
+    def test_files_behind_a_linked_directory_are_loaded_and_restart_their_container(self):
+        laptop = Copy(self.cluster.switch, "/home/user/home/apps/site", self.manager)
+        repository = Copy(self.cluster.switch, "/home/user/home", self.manager)
+        laptop.describe(web=service("cp /app.conf /loaded; sleep 999", env_file="shared/app.env", volumes=["./shared/app.conf:/app.conf:ro"]))
+        os.symlink("../../common", laptop.path("shared"))
+        repository.write("common/app.env", "MODE=prod")
+        for version in ("one", "two"):
+            repository.write("common/app.conf", version)
+            repository.commit()
+            laptop.deploy("--yes").check()
+            self.assertEqual(self.manager.exec("site-web-1", "sh", "-c", "echo $MODE $(cat /loaded)").line, "prod " + version)
