@@ -125,13 +125,16 @@ Result<> HomeSession::upload(const std::vector<std::string>& paths) const {
 Result<project::Preparation> HomeSession::prepare() {
   for (int round = 0; round < kMaxPreparationRounds; ++round) {
     if (copy_) request_.source.tree = copy_->tree();
+    // The repository's head is never an outdated copy, not even after a force push.
+    if (const auto deployed = decode_json<project::ReleaseOrigin>(request_.current.origin);
+        deployed && copy_ && checkout_)
+      request_.source.tree->origin.time = std::max(checkout_->time, deployed->time);
     TRY(const Json response, call_home(ctx_, node_id_, "prepare", encode_json(request_)));
     TRY(project::Preparation preparation, from_json<project::Preparation>(response));
     if (preparation.needs_credentials)
       request_.credentials = dump(JsonObject{{"auths", client::load_all_credentials(ctx_.config)}});
     if (preparation.needs_upload) {
-      TRY(copy_,
-          checkout_ ? LocalCopy::read(location_, *checkout_, request_.current) : LocalCopy::read(location_));
+      TRY(copy_, checkout_ ? LocalCopy::read(location_, *checkout_) : LocalCopy::read(location_));
       request_.source.environment.reset();
     } else if (preparation.needed_files.empty()) {
       return preparation;

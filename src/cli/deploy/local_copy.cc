@@ -122,8 +122,7 @@ Result<> LocalCopy::add_compose_files(const compose::ProjectLocation& location) 
   return {};
 }
 
-Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location, const Checkout& checkout,
-                                  const HomeRelease& current) {
+Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location, const Checkout& checkout) {
   LocalCopy copy;
   copy.root_ = checkout.root;
   std::error_code error;
@@ -140,10 +139,7 @@ Result<LocalCopy> LocalCopy::read(const compose::ProjectLocation& location, cons
   tree.private_files.clear();  // A commit has no such modes. They come from the umask.
   tree.repository = fs::path(checkout.root).filename();
   tree.subdirectory = clean_path(location.dir.substr(std::min(location.dir.size(), checkout.root.size())));
-  // The repository's head is never an outdated copy, not even after a force push.
-  const auto deployed =
-      decode_json<project::ReleaseOrigin>(current.origin).value_or(project::ReleaseOrigin());
-  tree.origin = {.copy = checkout.url, .time = std::max(checkout.time, deployed.time)};
+  tree.origin = {.copy = checkout.url, .time = checkout.time};
   TRYV(copy.add_compose_files(location));
   return copy;
 }

@@ -12,8 +12,7 @@ class LocalCopy {
  public:
   // It has the files that Git tracks, or without Git all those in the project's directory.
   static Result<LocalCopy> read(const compose::ProjectLocation& location);
-  static Result<LocalCopy> read(const compose::ProjectLocation& location, const Checkout& checkout,
-                                const HomeRelease& current);
+  static Result<LocalCopy> read(const compose::ProjectLocation& location, const Checkout& checkout);
 
   const project::Tree& tree() const { return tree_; }
   // Adds the content of these files to the tree, and returns those that are too much for that. Fails for one

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/path.h"
 #include "project/home/proposal.h"
 #include "project/home/steps.h"
 #include "project/state/capture.h"
@@ -140,9 +141,23 @@ class OrderRunner {
       }
     // The files of a first deployment stay, because they may have the passwords of the data that it has made.
     if (is_new) snapshot_.records = plan_.ledger.files;
-    TRY(snapshot_.release.manifest,
-        store_files(machine_, store_, is_new ? Manifest() : observe_files(machine_.disk, changed)));
+    Manifest files = is_new ? Manifest() : observe_files(machine_.disk, changed);
+    files.merge(list_outdated_shared_files());
+    TRY(snapshot_.release.manifest, store_files(machine_, store_, files));
     return store_.write_snapshot(snapshot_);
+  }
+
+  // Another project may have written the new version of such a file, which these containers get only now.
+  Manifest list_outdated_shared_files() const {
+    if (!home_.previous || home_.previous->root == home_.previous->directory) return {};
+    Manifest files = store_.read_manifest(home_.previous->manifest).value_or(Manifest());
+    std::erase_if(files, [this](const auto& entry) {
+      const auto record = plan_.ledger.files.find(entry.first);
+      return is_within(entry.first, home_.previous->directory) || record == plan_.ledger.files.end() ||
+             record->second.version == entry.second.version || entry.second.is_observed;
+    });
+    for (auto& [path, file] : files) file.is_observed = true;
+    return files;
   }
 
   Result<> plan_and_write_files(const HomeRelease& last) {

@@ -55,6 +55,7 @@ class DirectoryTest(RulesCase):
 
     def test_a_move_checks_the_swarms_part_before_it_removes_a_container(self):
         laptop = self.copy(2)
+        laptop.host.load("alpine")
         laptop.describe(web=service())
         laptop.deploy().check()
         before = runs(self.manager)
