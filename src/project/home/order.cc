@@ -163,8 +163,10 @@ class OrderRunner {
   Result<> plan_and_write_files(const HomeRelease& last) {
     TRY(const Fd files_lock, store_.lock_files(goal_.release.root));
     TRY(plan_, make_plan(machine_, store_, home_, goal_));
-    const bool has_snapshot = store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment;
-    if (order_.action == HomeAction::kDeploy && !has_snapshot) TRYV(take_snapshot(last));
+    if (order_.action == HomeAction::kDeploy) {
+      snapshot_ = store_.read_snapshot().value_or(Snapshot());
+      if (snapshot_.deployment != order_.deployment) TRYV(take_snapshot(last));
+    }
     TRYV(check_plan());
     TRYV(prepare_writes(machine_, store_, goal_.release, plan_));
 
@@ -249,6 +251,7 @@ class OrderRunner {
       if (image && is_own) ids.push_back(entry.first);
       return image && (image->is_null() || !is_own);
     });
+    for (const auto& [reference, id] : snapshot_.tags) std::erase(ids, id);
     if (!ids.empty()) (void)machine_.engine.release_images(ids);
     (void)store_.write_ledger(ledger_);
   }
