@@ -130,6 +130,10 @@ class OrderRunner {
       TRY(snapshot_.tags[reference], machine_.engine.find_image_id(reference));
     }
     TRY(snapshot_.last_runs, store_.read_last_runs());
+    // The undo gives a stopped service a container that has never run, and whose removal leaves no record.
+    for (const std::string& service : snapshot_.stopped)
+      if (const Container* run = home_.find_last_run(service); run->started != WallTime())
+        snapshot_.last_runs[service] = run->encode_last_run();
     snapshot_.records = relocate(home_.ledger, snapshot_.release.directory).files;
 
     std::vector<std::string> changed;

@@ -48,6 +48,16 @@ Container Container::decode(Json inspected) {
   return out;
 }
 
+std::string Container::encode_last_run() const {
+  JsonObject labels;
+  for (const auto& [key, value] : object_at(inspected, {"Config", "Labels"}))
+    if (key.starts_with(compose::label::kPrefix)) labels[key] = value;
+  return dump(JsonObject{{"Image", image_id},
+                         {"Config", JsonObject{{"Image", image}, {"Labels", std::move(labels)}}},
+                         {"Mounts", array_at(inspected, {"Mounts"})},
+                         {"State", JsonObject{{"StartedAt", rfc3339(started)}}}});
+}
+
 // A container without a config hash has only inherited the other labels from its image.
 Result<std::vector<Container>> Engine::list_containers(const std::string& project) const {
   TRY(std::vector<Container> containers, find("label", {compose::label::kProject + "=" + project}));

@@ -29,6 +29,8 @@ struct Container : compose::ProjectContainer {
   WallTime started;  // zero if it has never run
 
   static Container decode(Json inspected);
+  // Returns the record that the daemon would store if it removed the container.
+  std::string encode_last_run() const;
   std::string label(const std::string& name) const {
     return string_at(inspected, {"Config", "Labels", name});
   }
