@@ -91,11 +91,17 @@ class FilePlanner {
         plan_(plan),
         earlier_(plan.ledger),
         writable_(list_writable_sources(input, plan)) {
+    // The disk may lack the links of the release.
+    const auto read_link = [this](const std::string& path) {
+      return release_.files.contains(path) ? release_.files.at(path).link : disk_.read_link(path);
+    };
     for (const ResolvedService& service : release_.services)
-      for (const auto& [target, mount] : list_mounts(parse_request(service.request)))
-        if (is_within(mount.source, release_.root))
-          for (const std::string& path : {mount.source, resolve_planned_links(input, plan, mount.source)})
-            mounted_.emplace(service.name, path);
+      for (const auto& [target, mount] : list_mounts(parse_request(service.request))) {
+        if (!is_within(mount.source, release_.root)) continue;
+        std::vector<std::string> paths = {mount.source};
+        mounted_.emplace(service.name, resolve_links(release_.root, mount.source, read_link, &paths));
+        for (const std::string& path : paths) mounted_.emplace(service.name, path);
+      }
   }
 
   void run() {
