@@ -234,6 +234,11 @@ class Resolver {
 
 Result<Preparation> prepare_rollback(const Machine& machine, const Store& store, const HomeState& home,
                                      const PrepareRequest& request) {
+  // It may have been renamed, and a rollback would start a second one in its place.
+  if (!is_in_data_root(machine, home.directory) && is_directory_gone(machine.disk, home))
+    return fail(Code::kConflict,
+                "the project runs from " + home.directory +
+                    ", which is gone: run \"panal deploy\" where its files are now, and then roll back");
   Goal goal{.stopped = list_stopped_services(*request.target)};
   goal.goes_back = true;
   TRY(goal.release, read_earlier_release(store, home, *request.target));

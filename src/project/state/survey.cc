@@ -28,8 +28,11 @@ std::set<std::string> HomeState::list_mounted_paths() const {
 
 bool is_directory_gone(const Disk& disk, const HomeState& home) {
   const auto exists = [&disk](const std::string& path) { return disk.exists(path); };
-  return !exists(home.directory) ||
-         (!home.compose_files.empty() && std::ranges::none_of(home.compose_files, exists));
+  if (!exists(home.directory)) return true;
+  if (home.compose_files.empty() || std::ranges::any_of(home.compose_files, exists)) return false;
+  // A deployment with a renamed Compose file replaces no container.
+  const bool is_there = home.previous && !home.is_elsewhere && home.previous->directory == home.directory;
+  return !is_there || std::ranges::none_of(home.previous->list_compose_files(), exists);
 }
 
 bool may_hold_data(const Disk& disk, const Mount& mount, const std::string& root) {
