@@ -108,10 +108,12 @@ Result<> find_present(const Machine& machine, const Store& store, const HomeStat
       }
     }
   }
-  // A rollback to the adopted containers returns the files that the deployment replaces.
+  // A rollback to the adopted containers returns the files that the deployment replaces. In another
+  // directory, those are all that they have.
+  const bool is_adopted_in_place = is_adoption && home.directory == goal.release.directory;
   std::vector<std::string> replaced;
   for (const auto& [path, step] : plan.files)
-    if (step.is_change() && is_adoption) replaced.push_back(path);
+    if (step.is_change() && is_adopted_in_place) replaced.push_back(path);
   if (!replaced.empty()) {
     const Manifest files = observe_files(machine.disk, replaced);
     TRY(present.manifest, request.is_dry_run ? digest_manifest(files) : store_files(machine, store, files));

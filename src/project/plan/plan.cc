@@ -133,8 +133,7 @@ class ContainerPlanner {
     // The labels say where the project is.
     const std::string directory = string_at(request, {"Labels", label::kWorkingDir});
     const Disk& disk = input_.machine.disk;
-    if (home_.is_deployed && directory != container.directory &&
-        disk.identify(directory) != disk.identify(container.directory))
+    if (directory != container.directory && disk.identify(directory) != disk.identify(container.directory))
       return FieldChange{"directory", container.directory, directory};
     if (const std::string images = string_at(request, {"Labels", label::kMountedImages});
         !images.empty() && !container.mounted_images.empty() && images != container.mounted_images)
