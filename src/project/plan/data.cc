@@ -127,20 +127,36 @@ class DataPlanner {
                                   : mount.source;
   }
 
+  // A container also inherits the anonymous volume of a later image that was undone or rolled back.
+  bool has_used(const Container& run, const std::string& target) const {
+    const auto mount = run.sources.find(target);
+    if (mount == run.sources.end() || !mount->second.is_anonymous()) return mount != run.sources.end();
+    const Json image = input_.machine.engine.inspect(Resource::kImage, run.image_id).value_or(nullptr);
+    return image.is_null() ||
+           std::ranges::any_of(object_at(image, {"Config", "Volumes"}), [&mount](const auto& entry) {
+             return clean_absolute_path(entry.key()) == mount->first;
+           });
+  }
+
   Result<> check_at_home(const ResolvedService& service) {
     const ServiceStep& step = plan_.services.at(service.name);
     Json request = parse_request(service.request);
     Earlier earlier = find_earlier(service.name);
+    const Mounts written = list_mounts(request);
     if (earlier.run) inherit_volumes(request, earlier.mounts);
     Mounts now = list_mounts(request);
     TRY(const Json image, step.makes_containers() && !service.image_id.empty()
                               ? input_.machine.engine.inspect(Resource::kImage, service.image_id)
                               : Json());
     std::vector<std::string> new_volumes;
-    for (const auto& [path, empty] : object_at(image, {"Config", "Volumes"}))
-      if (const std::string target = clean_absolute_path(path);
-          !find_at(request, {"HostConfig", "Tmpfs", target}) && now.try_emplace(target, "", true).second)
+    for (const auto& [path, empty] : object_at(image, {"Config", "Volumes"})) {
+      const std::string target = clean_absolute_path(path);
+      if (find_at(request, {"HostConfig", "Tmpfs", target})) continue;
+      const bool is_anonymous = now.try_emplace(target, "", true).first->second.is_anonymous();
+      const bool is_in_file = !release_.is_captured && written.contains(target);
+      if (is_anonymous && !is_in_file && earlier.run && !has_used(*earlier.run, target))
         new_volumes.push_back(target);
+    }
     if (earlier.mounts.empty() && !earlier.run) earlier.mounts = find_mounts_of_removed_services(now);
 
     const bool starts = step.change && step.change->action != ContainerAction::kConnect;
@@ -157,10 +173,11 @@ class DataPlanner {
       TRYV(check_mount(service.name, earlier, target, old, next));
     }
     for (const std::string& target : new_volumes)
-      if (has_data && earlier.run && !earlier.mounts.contains(target) && !borrows_mounts)
+      if (has_data && !borrows_mounts)
         add(ConsequenceKind::kAbandonsData, service.name, target,
             "its new image declares a volume there, and may keep its data in that: mount a volume at that "
-            "path");
+            "path",
+            now.at(target).source.empty() ? "nothing" : "older data");
     for (const auto& [target, mount] : now)
       if (const FileStatus status =
               mount.is_path() && mount.is_writable ? disk_.target_status(mount.source) : FileStatus();
