@@ -68,7 +68,8 @@ class NeighborPlanner {
     TRY(const auto conflicts,
         find_port_conflicts(engine_, claims, std::bind_front(&NeighborPlanner::is_own, this)));
     plan_.obstacles.insert(plan_.obstacles.end(), conflicts.begin(), conflicts.end());
-    return find_guests();
+    TRYV(find_guests());
+    return add_waiting_guests();
   }
 
  private:
@@ -105,6 +106,23 @@ class NeighborPlanner {
       if (input_.home.containers.contains(service))
         for (const Container& container : input_.home.containers.at(service)) names[container.id];
     return names;
+  }
+
+  // An earlier deployment has left them without an owner that runs.
+  Result<> add_waiting_guests() {
+    for (const Guest& waiting : plan_.ledger.guests) {
+      TRY(Json found_guest, engine_.inspect(Resource::kContainer, waiting.id));
+      TRY(Json found_owner, engine_.inspect(Resource::kContainer, waiting.owner));
+      const Container guest = Container::decode(std::move(found_guest)),
+                      owner = Container::decode(std::move(found_owner));
+      const bool has_joined = std::ranges::any_of(kNamespaceKinds, [&](const NamespaceKind& kind) {
+        return !owner.id.empty() && find_namespace_owner(guest.inspected, kind) == owner.id;
+      });
+      const bool is_intact = has_joined && !has_lost_namespace(guest, owner);
+      if (guest.is_running() && !is_intact && std::ranges::count(plan_.guests, waiting.id, &Guest::id) == 0)
+        plan_.guests.push_back(waiting);
+    }
+    return {};
   }
 
   // A guest may have guests of its own.
