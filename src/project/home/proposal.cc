@@ -95,7 +95,8 @@ Result<> find_present(const Machine& machine, const Store& store, const HomeStat
   }
   if (names.empty() || (!is_adoption && differing.empty())) return {};
 
-  Release present = is_adoption ? goal.release : *home.previous;
+  Release present = is_adoption ? goal.release
+                                : read_earlier_release(store, home, request.current).value_or(*home.previous);
   out.present = reference;
   if (!differing.empty() || names.size() != reference.services.size()) {
     TRY(present, capture_release(machine, home, names, present, goal.release));
@@ -114,9 +115,11 @@ Result<> find_present(const Machine& machine, const Store& store, const HomeStat
   std::vector<std::string> replaced;
   for (const auto& [path, step] : plan.files)
     if (step.is_change() && is_adopted_in_place) replaced.push_back(path);
-  if (!replaced.empty()) {
-    const Manifest files = observe_files(machine.disk, replaced);
-    TRY(present.manifest, request.is_dry_run ? digest_manifest(files) : store_files(machine, store, files));
+  for (auto& [path, file] : observe_files(machine.disk, replaced)) present.files[path] = std::move(file);
+  // The files have moved with the directory.
+  if (!present.files.empty()) {
+    TRY(present.manifest,
+        request.is_dry_run ? digest_manifest(present.files) : store_files(machine, store, present.files));
   }
   ReleaseOrigin origin = decode_json<ReleaseOrigin>(reference.origin).value_or(ReleaseOrigin());
   origin.manifest = present.manifest;

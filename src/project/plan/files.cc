@@ -110,8 +110,9 @@ class FilePlanner {
     add_loaded_files(wanted);
     std::set<std::string> paths;
     for (const auto& [path, file] : wanted) paths.insert(path);
+    // Containers that were found running may need files that their release does not name.
     for (const auto& [path, record] : earlier_.files)
-      if (!input_.goal.keeps_other_files) paths.insert(path);
+      if (!input_.goal.keeps_other_files && !release_.is_captured) paths.insert(path);
     if (const auto& users = input_.goal.file_users)
       std::erase_if(paths, [&](const std::string& path) { return !is_mounted(path, &*users); });
     // The files of a directory come before it.
