@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "compose/spec/scalars.h"
 #include "project/model/requests.h"
 #include "project/plan/files.h"
 
@@ -81,6 +82,13 @@ class InputComparison {
     if (is_replaced && (is_writable(source) || !paths.contains(source))) add_unrecorded_change(source);
   }
 
+  // A reboot or Compose may have started the container since the ledger has recorded its inputs.
+  bool has_started_with_replaced(const std::string& path) const {
+    if (!running_ || !plan_.files.contains(path) || !plan_.files.at(path).is_change()) return false;
+    const FileStatus status = disk_.status(disk_.exists(path) ? path : compose::parent_dir(path));
+    return status.exists() && status.modified <= running_->started;
+  }
+
   void compare_file(const std::string& path, bool is_listed, bool is_mounted_by_name) {
     const std::string after = read_planned_version(disk_, plan_, path);
     if (!after.empty()) out_.versions[path] = after;
@@ -90,6 +98,8 @@ class InputComparison {
       recorded_[path] = is_recorded_ && is_listed ? "" : before;
       if (!is_recorded_ && is_listed && is_newer) add_unrecorded_change(path);
     }
+    if (recorded_.at(path) == after && has_started_with_replaced(path))
+      recorded_[path] = plan_.files.at(path).before;
     if (recorded_.at(path) == after || !running_) return;
     const bool is_deployed =
         (plan_.files.contains(path) && plan_.files.at(path).is_change()) ||
