@@ -169,7 +169,8 @@ class DataPlanner {
                                              : next && list_below(release_.files, next->source).empty();
       if (!starts || !matters || !may_hold_data(disk_, {mount.source, true}, release_.root)) continue;
       TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
-      has_data |= old.has_data() && mount.is_writable;
+      TRY(const Storage coming, next && !old.has_data() ? examine(*next) : Storage());
+      has_data |= mount.is_writable && (old.has_data() || coming.has_data());
       TRYV(check_mount(service.name, earlier, target, old, next));
     }
     for (const std::string& target : new_volumes)
