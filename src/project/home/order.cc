@@ -270,10 +270,14 @@ class OrderRunner {
   // An order without a release removes the project, with the services of its files that no release has had.
   Result<> prune() {
     const bool is_removal = order_.release.content.empty();
-    for (const auto& [service, containers] : home_.containers)
-      if (is_removal && containers.front().compose_files == home_.compose_files)
-        goal_.obsolete.push_back(service);
-    if (is_removal && home_.previous) goal_.release = *home_.previous;
+    if (is_removal) {
+      goal_.release = home_.previous.value_or(Release());
+      const Result<compose::Project> source = compose::load_recorded_project(goal_.release.inputs);
+      for (const auto& [service, containers] : home_.containers)
+        if (containers.front().compose_files == home_.compose_files ||
+            (source && source->defines_service(service)))
+          goal_.obsolete.push_back(service);
+    }
     TRYV(ContainerSteps(machine_, order_.project, home_, goal_, plan_).remove_obsolete());
     if (!is_removal) return {};
     TRYV(remove_networks());
