@@ -86,7 +86,21 @@ class OrderRunner {
     goal_.stopped = snapshot_.stopped;
     for (const std::string& service : order_.services)
       if (!goal_.release.find(service)) goal_.obsolete.push_back(service);
-    return {};
+    return home_.ledger.directory == goal_.release.directory ? Result<>{} : revert_files_before_leaving();
+  }
+
+  // The deployment has written its files into the directory to which it has moved the project.
+  Result<> revert_files_before_leaving() {
+    const Goal goal{.release = {.directory = home_.ledger.directory,
+                                .root = home_.ledger.root,
+                                .files = goal_.release.files},
+                    .keeps_other_files = true};
+    TRY(const Fd files_lock, store_.lock_files(goal.release.root));
+    TRY(Plan plan, make_plan(machine_, store_, home_, goal));
+    TRYV(prepare_writes(machine_, store_, goal.release, plan));
+    home_.ledger = std::move(plan.ledger);
+    TRYV(store_.write_ledger(home_.ledger));
+    return finish_writes(machine_, store_, home_.ledger);
   }
 
   // Nothing is stopped for a release that cannot start, or whose plan has a consequence that nobody has seen.
@@ -126,8 +140,10 @@ class OrderRunner {
     }
     TRY(snapshot_.release,
         capture_release(machine_, home_, names, home_.previous.value_or(goal_.release), goal_.release));
-    for (const auto& [reference, id] : plan_.tags) {
-      TRY(snapshot_.tags[reference], machine_.engine.find_image_id(reference));
+    snapshot_.tags = plan_.tags;
+    for (const HomeService& service : order_.release.services) snapshot_.tags[service.image];
+    for (auto& [reference, id] : snapshot_.tags) {
+      TRY(id, machine_.engine.find_image_id(reference));
     }
     TRY(snapshot_.last_runs, store_.read_last_runs());
     // The undo gives a stopped service a container that has never run, and whose removal leaves no record.
