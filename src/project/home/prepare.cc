@@ -50,6 +50,10 @@ class Resolver {
     if (!request_.is_dry_run) TRYV(files_->store_contents());
     if (!files_->needed().empty()) return Preparation{.needed_files = files_->needed()};
     TRY(const ServiceImages images, provide_images(candidate, store_, wanted, goal_.intent.tags));
+    // The containers may have changed during a build or a pull.
+    if (wanted.needs_registry()) {
+      TRY(home_, survey_home(machine_, store_, request_.current, request_.is_move, source_.directory));
+    }
     TRYV(make_release(images));
     return propose(candidate);
   }
