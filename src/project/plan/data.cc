@@ -207,7 +207,7 @@ class DataPlanner {
     const bool had_data = old.has_data() || has_vanished(earlier, target, old);
     TRY(const Storage next, now ? examine(*now) : Storage());
     if (!now) {
-      if (old.has_data() && !mounted_.contains(mount.source) && earlier.project.empty())
+      if (had_data && !mounted_.contains(mount.source) && earlier.project.empty())
         add(kAbandonsData, service, target, "it no longer mounts " + describe(mount));
     } else if (next.has_data()) {
       const bool can_compare = !is_same && old.state == Storage::State::kFilled && !next.path.empty();
