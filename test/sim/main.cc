@@ -20,6 +20,7 @@
 #include "sim/backups/scenario.h"
 #include "sim/engine/scenario.h"
 #include "sim/git/scenario.h"
+#include "sim/lifetimes/scenario.h"
 #include "sim/membership/scenario.h"
 #include "sim/paths/scenario.h"
 #include "sim/projects/scenario.h"
@@ -31,8 +32,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--backups | --deployments | --engine | --git | --membership | --paths | --projects | "
-    "--volumes] "
+    "usage: sim [--backups | --deployments | --engine | --git | --lifetimes | --membership | --paths | "
+    "--projects | --volumes] "
     "[--seed N] "
     "[--seeds COUNT] "
     "[--minutes M] "
@@ -46,6 +47,7 @@ enum class Simulator {
   kDeployments,
   kEngine,
   kGit,
+  kLifetimes,
   kMembership,
   kPaths,
   kProjects,
@@ -97,6 +99,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.simulator = Simulator::kEngine;
     } else if (arg == "--git") {
       options.simulator = Simulator::kGit;
+    } else if (arg == "--lifetimes") {
+      options.simulator = Simulator::kLifetimes;
     } else if (arg == "--membership") {
       options.simulator = Simulator::kMembership;
     } else if (arg == "--paths") {
@@ -151,6 +155,7 @@ std::string run_seed(const Options& options, uint64_t seed) {
   if (options.simulator == Simulator::kBackups) return panal::backup_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kGit) return panal::git_sim::run_seed(seed, options.verbose);
+  if (options.simulator == Simulator::kLifetimes) return panal::lifetime_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;
   const panal::sim::RunOptions run_options{.verbose = options.verbose,
@@ -173,6 +178,7 @@ void run_seeds(const Options& options, const std::function<void(bool passed)>& r
     report(violation.empty());
   }
   panal::sim::print_step_counts();
+  if (options.print_stats) panal::lifetime_sim::print_situation_counts();
 }
 
 // Runs the seeds in a child process, which reports each result as one byte. Returns false if it crashed.

@@ -1,0 +1,65 @@
+#include "sim/lifetimes/facts.h"
+
+#include <algorithm>
+
+namespace panal::lifetime_sim {
+
+Facts Facts::observe(World& world, const std::string& project) {
+  Facts facts;
+  for (const std::string& top : {kDataRoot + "/projects", kToolVolume, kSecondDisk, kPersonHome,
+                                 std::string("/opt"), std::string("/srv"), std::string("/root")})
+    for (const auto& [path, file] : MemoryDisk::list_files(world.disk.find(top), top)) {
+      if (name_of_file(path) == kRowsFile || name_of_file(path) == kFormatFile) continue;
+      facts.files[path] = file->content;
+      facts.modes[path] = file->status.mode;
+    }
+  for (const SimContainer& container : world.engine.containers)
+    if (container.project == project)
+      world.expect(facts.containers.emplace(container.service, container).second,
+                   "service " + container.service + " has two containers");
+  if (const SimContainer* guest = world.engine.find_container("guest")) facts.guest = *guest;
+  facts.last_runs = world.engine.workloads.last_runs;
+  for (const auto& [service, run] : facts.last_runs)
+    if (const auto mount = run.mounts.find(run.image.data_path);
+        mount != run.mounts.end() &&
+        has_row(world.disk.text(locate_source(mount->second) + "/" + kRowsFile), run.newest_row))
+      facts.with_data_in_place.insert(service);
+  facts.tags = world.engine.tags;
+  facts.written = world.disk.written;
+  facts.directory = world.directory;
+  facts.has_compose_file = facts.files.contains(world.directory + "/" + world.compose_file);
+  return facts;
+}
+
+const SimContainer* Facts::find(const std::string& service) const {
+  return containers.contains(service) ? &containers.at(service) : nullptr;
+}
+
+bool Facts::is_edited(const std::string& path) const {
+  return files.contains(path) && !(written.contains(path) && written.at(path) == files.at(path));
+}
+
+bool Trial::has_accepted(project::ConsequenceKind kind, const std::string& object) const {
+  return std::ranges::any_of(outcome.plan.consequences, [&](const project::Consequence& consequence) {
+    return consequence.kind == kind && consequence.object.starts_with(object);
+  });
+}
+
+bool Trial::has_warned_of(const std::string& path) const {
+  return std::ranges::any_of(outcome.plan.warnings,
+                             [&path](const std::string& warning) { return warning.contains(path); });
+}
+
+std::string read_variable(const SimContainer& container, const std::string& name) {
+  for (const std::string& entry : strings_at(container.config, {"Env"}))
+    if (entry.starts_with(name + "=")) return entry.substr(name.size() + 1);
+  return "";
+}
+
+bool is_row_anywhere(const World& world, int row) {
+  return std::ranges::any_of(world.disk.list_all_files(), [row](const auto& entry) {
+    return name_of_file(entry.first) == kRowsFile && has_row(entry.second->content, row);
+  });
+}
+
+}  // namespace panal::lifetime_sim
