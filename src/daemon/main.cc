@@ -473,6 +473,7 @@ Result<> run(DaemonOptions options) {
       loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },
       [&](Stream& stream) { return idle_memory.track(build_services.buildkit.serve(stream)); });
   ProjectServices projects(loop, options, api, server, facts.observer, program_dir);
+  recovery.run_home_client = std::bind_front(&ProjectServices::run_timed_client, &projects);
   GitServices git(loop, options, api, recovery.objects(), program_dir);
 
   raise_file_limit();

@@ -40,16 +40,26 @@ Result<> ProjectServices::check_permitted(bool is_own_request) const {
                                     " uses userns-remap, so other managers may not deploy containers to it");
 }
 
-Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output,
-                                                      CancelToken& cancel) {
+Result<std::vector<std::string>> ProjectServices::prepare_client(std::string mode) {
   if (!is_listening_) {
-    CO_TRY(Fd socket, listen_unix(home_socket_path(options_), 0600, /*group=*/""));
+    TRY(Fd socket, listen_unix(home_socket_path(options_), 0600, /*group=*/""));
     http_.listen(std::move(socket), HttpServer::Origin::kLocal);
     is_listening_ = true;
   }
-  co_return co_await run_client_job(
-      loop_, {client_path_, "__home", home_socket_path(options_), options_.data_root, std::move(mode)},
-      std::move(input), std::move(output), cancel);
+  return std::vector<std::string>{client_path_, "__home", home_socket_path(options_), options_.data_root,
+                                  std::move(mode)};
+}
+
+Task<Result<std::string>> ProjectServices::run_client(std::string mode, Source input, Sink output,
+                                                      CancelToken& cancel) {
+  CO_TRY(auto argv, prepare_client(std::move(mode)));
+  co_return co_await run_client_job(loop_, std::move(argv), std::move(input), std::move(output), cancel);
+}
+
+Task<Result<std::string>> ProjectServices::run_timed_client(std::string mode, std::string request,
+                                                            Duration timeout, CancelToken& cancel) {
+  CO_TRY(auto argv, prepare_client(std::move(mode)));
+  co_return co_await run_timed_job(loop_, {std::move(argv), std::move(request), timeout}, cancel);
 }
 
 // The response has the client's output, a null byte, and its result.

@@ -25,8 +25,12 @@ class ProjectServices {
     server_.stop();
     jobs_.stop();
   }
+  Task<Result<std::string>> run_timed_client(std::string mode, std::string request, Duration timeout,
+                                             CancelToken& cancel);
 
  private:
+  // Opens the socket, and returns the command line.
+  Result<std::vector<std::string>> prepare_client(std::string mode);
   Task<Result<std::string>> run_client(std::string mode, Source input, Sink output, CancelToken& cancel);
   Task<Result<>> handle_home_job(std::string mode, Call& call);
   Task<stacks::HomeResult> carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel);

@@ -21,6 +21,7 @@ class RecoveryServices {
   void stop() { stop_.cancel(); }
   ObjectStore& objects() { return objects_; }
 
+  RunHomeClient run_home_client;  // Set it before the swarm resumes.
   Signal<const AlertMessage&> alerted;
   Signal<const BackupAttempt&> backup_attempted;
 

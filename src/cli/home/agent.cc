@@ -7,6 +7,7 @@
 #include "cli/home/operations.h"
 #include "cli/service/failure_report.h"
 #include "compose/load/discovery.h"
+#include "project/home/backup.h"
 #include "project/home/order.h"
 #include "project/home/prepare.h"
 #include "project/machine/local_disk.h"
@@ -92,6 +93,19 @@ Result<std::string> respond_to_order(const compose::Context& ctx, const project:
   return encode_json(result);
 }
 
+Result<std::string> respond_to_backup(const project::Machine& machine, const std::string& mode) {
+  TRY(const auto request, read_request<HomeBackupRequest>());
+  HomeBackupResponse response;
+  if (mode == "restore") {
+    TRY(response, project::restore_directory(machine, request));
+  } else if (mode == "complete") {
+    TRY(response, project::complete_containers(machine, request));
+  } else {
+    TRYV(project::copy_directory(machine, request));
+  }
+  return encode_json(response);
+}
+
 }  // namespace
 
 int run_home_agent(const std::string& bin_dir, std::span<const std::string> arguments) {
@@ -107,6 +121,8 @@ int run_home_agent(const std::string& bin_dir, std::span<const std::string> argu
     if (arguments[2] == "prepare") return respond_to_preparation(machine);
     if (arguments[2] == "upload") return receive_contents(machine);
     if (arguments[2] == "converge") return respond_to_order(ctx, machine);
+    if (arguments[2] == "copy" || arguments[2] == "restore" || arguments[2] == "complete")
+      return respond_to_backup(machine, arguments[2]);
     TRY(const auto request, read_request<project::OperationRequest>());
     TRY(const JsonObject response, run_operation(ctx, machine, request));
     return dump(response);

@@ -114,6 +114,11 @@ Task<Result<>> ContainerUpdates::remove_link(std::string name) {
   co_return is_up(owner->record.state.phase) ? deps_.etc_files.write(owner->record) : Result<>{};
 }
 
+Task<Result<>> ContainerUpdates::set_label(LivePtr live, std::string key, std::string value) {
+  const auto lock = co_await live->mutex.lock(host_.loop);
+  co_return deps_.records.update(live, [&](Container& record) { record.config.labels[key] = value; });
+}
+
 Task<Result<>> ContainerUpdates::release_from_build(LivePtr live) {
   const auto lock = co_await live->mutex.lock(host_.loop);
   co_return deps_.records.update(live, [](Container& record) { record.is_build_step = false; });

@@ -25,6 +25,8 @@ class ContainerUpdates {
   Task<Result<>> rejoin(LivePtr live, std::string from, std::string to);
   // Removes a link such as "web/db".
   Task<Result<>> remove_link(std::string name);
+  // The Docker API has no such request.
+  Task<Result<>> set_label(LivePtr live, std::string key, std::string value);
   // Turns a build container into an ordinary one that outlives the build.
   Task<Result<>> release_from_build(LivePtr live);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "compose/plan/convert.h"
+#include "compose/print/print.h"
 #include "project/home/build_context.h"
 
 namespace panal::project {
@@ -31,6 +32,29 @@ static bool are_sources_older(const Candidate& candidate, const YamlNode& servic
   });
 }
 
+// A restore returns no build cache, so a build would give another image even from the same sources.
+static bool is_restored_build(const Candidate& candidate, const std::string& name,
+                              const std::string& image_id) {
+  const Release& previous = *candidate.home.previous;
+  if (std::ranges::count(candidate.home.ledger.restored_images, image_id) == 0 || !previous.find(name) ||
+      previous.find(name)->image_id != image_id)
+    return false;
+  const Result<compose::Project> project = compose::load_recorded_project(previous.inputs);
+  const YamlNode *before = project ? project->find_service(name) : nullptr,
+                 *now = candidate.project.find_service(name);
+  const auto is_same_field = [&](const char* key) {
+    return compose::to_yaml(compose::field_or_empty(*before, key)) ==
+           compose::to_yaml(compose::field_or_empty(*now, key));
+  };
+  if (!before || !is_same_field("build") || !is_same_field("platform")) return false;
+  // Another context may be an image, which may have changed.
+  const std::vector<std::string> sources = list_build_paths(candidate.project, *now);
+  return !sources.empty() && !compose::find_path(*now, {"build", "additional_contexts"}) &&
+         std::ranges::all_of(sources, [&](const std::string& source) {
+           return candidate.files.has_same_sources(source, previous);
+         });
+}
+
 // People keep a `build` section beside a published image without having its sources.
 static bool is_built(const Candidate& candidate, const YamlNode& service) {
   const auto is_there = [&candidate](const std::string& source) { return candidate.files.has(source); };
@@ -39,10 +63,13 @@ static bool is_built(const Candidate& candidate, const YamlNode& service) {
           std::ranges::all_of(list_build_paths(candidate.project, service), is_there));
 }
 
-static bool may_keep_image(const Candidate& candidate, const YamlNode& service, const Json& earlier) {
+static bool may_keep_image(const Candidate& candidate, const std::string& name, const std::string& earlier_id,
+                           const Json& earlier) {
+  const YamlNode& service = *candidate.project.find_service(name);
   if (candidate.request.pulls || earlier.is_null()) return false;
   if (is_built(candidate, service))
-    return !candidate.home.previous && are_sources_older(candidate, service, earlier);
+    return candidate.home.previous ? is_restored_build(candidate, name, earlier_id)
+                                   : are_sources_older(candidate, service, earlier);
   const std::string policy = service.text_of("pull_policy");
   return policy.empty() || policy == "missing" || policy == "if_not_present";
 }
@@ -64,7 +91,7 @@ Result<ImageRequest> choose_images(const Candidate& candidate, std::vector<std::
                       earlier_id = find_earlier_image(candidate, name);
     TRY(const std::string tagged_id, engine.find_image_id(reference));
     TRY(const Json earlier, earlier_id.empty() ? Json() : engine.inspect(Resource::kImage, earlier_id));
-    if (may_keep_image(candidate, service, earlier)) {
+    if (may_keep_image(candidate, name, earlier_id, earlier)) {
       out.kept[name] = earlier_id;
       if (!tagged_id.empty() && tagged_id != earlier_id)
         warnings.push_back("service " + name + " keeps its image, although " + reference +

@@ -197,7 +197,8 @@ class OrderRunner {
     // Without its manifest, it is unknown which of the restored files are the release's.
     if (is_manifest_lost_)
       std::erase_if(ledger_.files, [this](const auto& entry) {
-        return machine_.disk.read_version(entry.first) != entry.second.version;
+        return !ledger_.pending.contains(entry.first) &&
+               machine_.disk.read_version(entry.first) != entry.second.version;
       });
     for (const auto& [reference, id] : intent_.value_or(Intent()).tags) ledger_.images[id] = reference;
     // Someone else has stopped a guest of an earlier deployment.

@@ -143,6 +143,17 @@ bool SourceFiles::changes(const std::string& path) const {
   });
 }
 
+bool SourceFiles::has_same_sources(const std::string& path, const Release& release) const {
+  const auto list_versions = [source = resolve(path)](const Manifest& files) {
+    FileVersions versions;
+    for (const std::string& file : list_below(files, source)) versions[file] = files.at(file).version;
+    return versions;
+  };
+  const FileVersions versions = list_versions(files_);
+  return !versions.empty() && !unlisted_.contains(path) &&
+         versions == list_versions(store_.read_manifest(release.manifest).value_or(Manifest()));
+}
+
 std::optional<ByteSource> SourceFiles::find_content(const std::string& path) {
   const std::string& version = versions_.at(path);
   if (const auto sent = tree_.contents.find(digest_of(version)); sent != tree_.contents.end())
@@ -251,8 +262,9 @@ Result<> SourceFiles::select(const compose::Project& project, std::vector<std::s
         list_context_files(disk_, source, disk_.read_text(source + "/.dockerignore").value_or(""), skipped,
                            kObservedContextLimits);
     if (listed) found.insert(found.end(), listed->begin(), listed->end());
-    if (!listed)
-      warnings.push_back("a restore will lack the sources of a build, because " + listed.error().message);
+    if (listed) continue;
+    unlisted_.insert(source);
+    warnings.push_back("a restore will lack the sources of a build, because " + listed.error().message);
   }
   // The ledger has the files that the tree has lost.
   std::erase_if(found, [this](const std::string& path) {

@@ -34,6 +34,8 @@ class SourceFiles {
   // Whether there is anything at the path afterwards, and whether the source changes that.
   bool has(const std::string& path) const;
   bool changes(const std::string& path) const;
+  // Whether the release is known to have the same files for a build at this path.
+  bool has_same_sources(const std::string& path, const Release& release) const;
   // These two are for the files of swarm services.
   Result<std::string> read_mounted(const std::string& path);
   std::optional<std::vector<compose::SmallFile>> read_small(const std::string& path);
@@ -63,7 +65,7 @@ class SourceFiles {
   std::string root_;
   std::string prefix_;     // of the sender's paths that the root leaves out
   FileVersions versions_;  // of the tree
-  std::set<std::string> private_, large_, needed_, writable_;
+  std::set<std::string> private_, large_, needed_, writable_, unlisted_;
   Manifest files_, seeds_;
   FileVersions named_;
 };

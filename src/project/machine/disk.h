@@ -73,6 +73,8 @@ class Disk {
   // Atomically writes a file that only root can read, and creates its directories.
   virtual Result<> save(const std::string& path, const ByteSource& content) = 0;
   virtual Result<> make_directory(const std::string& path, int mode) = 0;
+  // Its parent must exist, and it must not.
+  virtual Result<> make_owned_directory(const std::string& path, const FileAccess& access) = 0;
   virtual Result<> remove_all(const std::string& path) = 0;
   // Creates the directory. The lock lasts as long as the descriptor.
   virtual Result<Fd> lock(const std::string& directory, LockMode mode) = 0;

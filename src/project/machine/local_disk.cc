@@ -180,6 +180,18 @@ class LocalDisk final : public Disk {
   }
 
   Result<> make_directory(const std::string& path, int mode) override { return make_dirs(path, mode); }
+
+  Result<> make_owned_directory(const std::string& path, const FileAccess& access) override {
+    const FileStatus parent = target_status(compose::parent_dir(path));
+    if (::mkdir(path.c_str(), 0700) != 0) return fail(sys_error(errno, "mkdir", path));
+    const Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    if (!directory) return fail(sys_error(errno, "open", path));
+    // A share may have no owners or modes.
+    (void)::fchown(directory.get(), access.uid.value_or(parent.uid), access.gid.value_or(parent.gid));
+    (void)::fchmod(directory.get(), access.mode);
+    return {};
+  }
+
   Result<> remove_all(const std::string& path) override { return remove_tree(path); }
 
   Result<Fd> lock(const std::string& path, LockMode mode) override {

@@ -19,12 +19,6 @@ void fields(A& a, StoredDirectory& stored) {
   a("Directory", stored.directory);
 }
 template <class A>
-void fields(A& a, FileAccess& access) {
-  a("Mode", access.mode);
-  a("UID", access.uid);
-  a("GID", access.gid);
-}
-template <class A>
 void fields(A& a, FileRecord& record) {
   a("Version", record.version);
   a.opt("Written", record.is_written);
@@ -44,6 +38,7 @@ void fields(A& a, Ledger& ledger) {
   a("Inputs", ledger.inputs);
   a.opt("Inodes", ledger.inodes);
   a.opt("Images", ledger.images);
+  a.opt("RestoredImages", ledger.restored_images);
   a.opt("Guests", ledger.guests);
   a("Deployment", ledger.deployment);
   a("Begun", ledger.begun);
@@ -264,7 +259,7 @@ void Store::collect(std::vector<std::string> manifests) const {
 }
 
 Result<> Store::clear(bool has_data) const {
-  for (const char* name : {"/content", "/staging", "/intents", "/before.json"})
+  for (const char* name : {"/content", "/backup", "/staging", "/intents", "/before.json"})
     TRYV(machine_.disk.remove_all(path_ + name));
   for (const char* name : {"/release.json", "/last-run"})
     if (!has_data) TRYV(machine_.disk.remove_all(path_ + name));

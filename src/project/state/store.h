@@ -28,9 +28,10 @@ struct Ledger {
   std::map<std::string, FileVersions> inputs = {};  // with which each service was last started
   std::map<std::string, uint64_t> inodes = {};      // of the directories that the services write to
   std::map<std::string, std::string> images = {};   // the references of those that Panal has added, by ID
-  std::vector<Guest> guests = {};                   // that have yet to join a new owner
-  std::string deployment = {};                      // the last one that has begun here
-  int64_t begun = 0;                                // its start, in Unix nanoseconds
+  std::vector<std::string> restored_images = {};  // the IDs of those that have returned without a build cache
+  std::vector<Guest> guests = {};                 // that have yet to join a new owner
+  std::string deployment = {};                    // the last one that has begun here
+  int64_t begun = 0;                              // its start, in Unix nanoseconds
 };
 Ledger relocate(Ledger ledger, const std::string& directory);
 
@@ -61,6 +62,7 @@ class Store {
   Store(const Machine& machine, const std::string& project);
 
   const std::string& project() const { return project_; }
+  const std::string& path() const { return path_; }
   Result<Fd> lock() const;
   // For the files below a root, which the projects of one repository share.
   Result<Fd> lock_files(const std::string& root) const;
@@ -111,5 +113,12 @@ class Store {
 };
 
 std::string digest_manifest(const Manifest& files);
+
+template <class A>
+void fields(A& a, FileAccess& access) {
+  a("Mode", access.mode);
+  a("UID", access.uid);
+  a("GID", access.gid);
+}
 
 }  // namespace panal::project

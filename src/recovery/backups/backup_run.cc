@@ -10,6 +10,7 @@
 #include "recovery/backups/loss_report.h"
 #include "recovery/backups/retention.h"
 #include "recovery/backups/survey.h"
+#include "recovery/node/project_files.h"
 #include "recovery/state/swarm_backup.h"
 #include "recovery/storage/history.h"
 #include "store/document_form.h"
@@ -49,6 +50,9 @@ class BackupRun {
     std::string swarm = store ? encode_swarm_backup(*store, context_.swarm.membership(), time) : "";
     plan_ = plan_backup(store, nodes, previous);
     plan_.manifest.time = time;
+    std::vector<HomeReleases> releases;  // as in the swarm's state, by the index of the node
+    for (const BackupNode& node : plan_.manifest.nodes)
+      releases.push_back(store ? list_home_releases(*store, node) : HomeReleases());
     plan_.manifest.sequence = backups.empty() ? 1 : backups.back().sequence + 1;
     if (const BackupSummary* other = find_other_writer(backups)) plan_.manifest.other_writer = other->writer;
     if (!store) plan_.manifest.documents = objects_to_documents(context_.objects.table());
@@ -57,6 +61,9 @@ class BackupRun {
       if (!is_retired(name)) plan_.manifest.retired_repositories.push_back(std::move(name));
     plan_.manifest.is_manual = order.is_manual;
     if (!order.is_manual) keep_first_passes();
+    co_await for_each_concurrently(releases.size(), kConcurrentUploads, [&](size_t i) {
+      return upload_project_files_of(plan_.manifest.nodes[i], std::move(releases[i]), previous);
+    });
     co_await confirm_reused_copies(nodes);
     CO_TRYV(co_await prepare_repositories());
 
@@ -181,6 +188,49 @@ class BackupRun {
       outcome_.busy_repositories.insert(repositories_.at(index));
       record_upload(index, {.error = called ? "its upload has ended early" : called.error().message});
     }
+  }
+
+  // A node keeps the last release of a removed project, so its copies go on once it has had one.
+  Task<void> upload_project_files_of(BackupNode& node, HomeReleases releases,
+                                     const BackupManifest& previous) {
+    const auto earlier = std::ranges::find(previous.nodes, node.id, &BackupNode::id);
+    BackupItem files = earlier == previous.nodes.end() ? BackupItem() : find_project_files(*earlier);
+    if (node.is_absent || (releases.empty() && !files.has_copy())) co_return;
+    BackupItem next{.kind = BackupKind::kBind,
+                    .name = "project-state",
+                    .repository = name_project_files(node),
+                    .id = name_project_files(node)};
+    for (int generation = 2; is_retired(next.repository); ++generation)
+      next.repository = fmt::format("{}-{}", name_project_files(node), generation);
+    if (next.repository == files.repository) next.copy = files.copy;
+
+    NodeRequest request{.operation = kUploadProjectFiles,
+                        .target = archive_.target(),
+                        .writer = archive_.host_name(),
+                        .transfers = {{next, archive_.access(next.repository).password}},
+                        .releases = std::move(releases)};
+    const auto asked = co_await context_.nodes.ask(node.id, std::move(request), archive_.cancel());
+    NodeReply reply = asked ? *asked : NodeReply{.error = asked.error().message};
+    if (!asked && asked.error().code == Code::kUnsupported)
+      reply = {.notes = {"the files of its projects outside their mounts: upgrade the node"}};
+    else if (!asked)
+      outcome_.busy_repositories.insert(next.repository);
+    for (const std::string& text : reply.notes)
+      if (plan_.manifest.uncovered.size() < kMaxBackupItems)
+        plan_.manifest.uncovered.push_back(node.name + ": " + limit_node_text(text));
+
+    if (!reply.error.empty()) {
+      has_failed_upload_ = true;
+      if (reply.is_target_full) outcome_.full_repositories.insert(next.repository);
+      plan_.manifest.gaps.push_back(
+          {node.id, node.name, /*is_node_down=*/false,
+           fmt::format("the files of the projects on {}: {}", node.name, limit_node_text(reply.error))});
+    } else if (is_snapshot_id(reply.copy.snapshot)) {
+      outcome_.has_lost_copies |= reply.copy.has_lost_predecessor;
+      files = next;
+      files.copy = {reply.copy.snapshot, reply.copy.time, reply.copy.size_bytes, reply.copy.added_bytes};
+    }
+    if (files.has_copy()) set_project_files(node, files);
   }
 
   void record_upload(size_t index, NodeReply reply) {

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "io/backup_host.h"
+#include "recovery/state/project_files.h"
 
 namespace panal {
 
@@ -14,14 +15,17 @@ static constexpr size_t kMaxNamedRepositories = 20, kMaxDamagedRepositories = 20
 void CopyCensus::add(const BackupManifest& manifest) {
   const bool is_newest = !std::exchange(has_newest_, true);
   retired_.insert(manifest.retired_repositories.begin(), manifest.retired_repositories.end());
-  for (const BackupItem& item : manifest.items) {
-    if (!item.has_copy() || (!is_newest && current_images_.contains(item.image_id))) continue;
+  const auto add_copy = [&](const BackupItem& item, const std::string& description) {
+    if (!item.has_copy() || (!is_newest && current_images_.contains(item.image_id))) return;
     if (is_newest) current_.insert(item.repository);
     if (is_newest && item.kind == BackupKind::kImage) current_images_.insert(item.image_id);
-    const Copy first{item.description(), item.id, {}, is_newest, item.has_vanished()};
+    const Copy first{description, item.id, {}, is_newest, item.has_vanished()};
     const std::string snapshot = item.copy.snapshot.substr(0, kShortSnapshotIdLength);
     copies_[item.repository].try_emplace(snapshot, first).first->second.backups.push_back(manifest.id);
-  }
+  };
+  for (const BackupItem& item : manifest.items) add_copy(item, item.description());
+  for (const BackupNode& node : manifest.nodes)
+    add_copy(find_project_files(node), "files of the projects on " + node.name);
 }
 
 std::set<std::string> CopyCensus::repositories() const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "recovery/backups/retention.h"
+#include "recovery/state/project_files.h"
 #include "recovery/storage/history.h"
 
 namespace panal {
@@ -95,6 +96,9 @@ Result<std::vector<std::string>> select_for_removal(const std::vector<BackupSumm
 void ListedCopies::add(const BackupManifest& manifest) {
   for (const BackupItem& item : manifest.items)
     if (item.has_copy()) snapshots_[item.repository].insert(item.copy.snapshot);
+  for (const BackupNode& node : manifest.nodes)
+    if (const BackupItem files = find_project_files(node); files.has_copy())
+      snapshots_[files.repository].insert(files.copy.snapshot);
 }
 
 // restic 0.14 reports only the start of a new snapshot's ID.

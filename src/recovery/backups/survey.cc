@@ -84,6 +84,9 @@ Task<std::vector<NodeSurveyResult>> survey_nodes(const BackupContext& context, N
     NodeRequest own_request = request;
     own_request.known = known[node.node_id];
     own_request.forgotten = forgotten[node.node_id];
+    if (const Store* store = context.objects.store(); store && store->node(node.node_id))
+      own_request.rollback_images = list_rollback_images(
+          *store, {node.node_id, node.node, store->node(node.node_id)->description.machine_id});
     auto reply = co_await context.nodes.ask(node.node_id, std::move(own_request), cancel);
     if (reply) node.inventory = std::move(reply->inventory);
     if (!reply) node.inventory = fail(reply.error());

@@ -10,6 +10,7 @@
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/inventory.h"
 #include "recovery/node/ledger.h"
+#include "recovery/node/project_files.h"
 #include "recovery/node/project_steps.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/suspension.h"
@@ -121,6 +122,10 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
   }
   if (request.operation == "upload")
     co_return co_await upload(std::move(request), std::move(send_reply), std::move(cancel));
+  if (request.operation == kUploadProjectFiles && request.transfers.size() == 1) {
+    const auto lock = co_await upload_mutex_.lock(loop);
+    co_return co_await send_reply(co_await upload_project_files(engine_, request, std::move(cancel)));
+  }
   if (request.operation == "compare" && request.transfers.size() == 1) {
     Repository repository(engine_.restic, request.access(request.transfers.front()), std::move(cancel));
     CO_TRY(const bool has_data, co_await has_data_of_copy(engine_, request.transfers.front().item,
@@ -139,7 +144,7 @@ Task<Result<>> BackupNodes::handle(NodeRequest request, SendReply send_reply, Ca
     co_return co_await send_reply(std::move(reply));
   }
   if (request.operation == "containers") {
-    CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request)));
+    CO_TRY(auto notes, co_await restore_standalone(engine_, std::move(request), std::move(cancel)));
     co_return co_await send_reply({.notes = std::move(notes)});
   }
   if (request.operation != "download" || request.transfers.empty())

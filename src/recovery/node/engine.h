@@ -5,12 +5,17 @@
 #include "io/path_facts.h"
 #include "io/tree_mover.h"
 #include "io/tree_reader.h"
+#include "model/home_backup.h"
 #include "recovery/storage/repository.h"
 
 namespace panal {
 
 class ImagePuller;
 class LocalCertificateStore;
+
+// Runs the client as the agent of a project's home, and returns its response.
+using RunHomeClient = std::function<Task<Result<std::string>>(std::string mode, std::string request,
+                                                              Duration timeout, CancelToken&)>;
 
 struct BackupEngine {
   const ResticHost& restic;
@@ -28,6 +33,7 @@ struct BackupEngine {
   ReadPathFacts read_path_facts;
   ReadTree read_tree;
   TreeMover& mover;
+  const RunHomeClient& run_home_client;
 };
 
 }  // namespace panal

@@ -52,7 +52,7 @@ class InventoryBuilder {
     inventory_.uncovered = mounts_.list_uncovered(inventory_.entries);
     if (request_.is_manual) inventory_.mounts = mounts_.list_sizes(inventory_.entries);
     inventory_.machine = engine_.machine_id;
-    StandaloneRecords containers = co_await export_standalone(engine_);
+    StandaloneRecords containers = co_await export_standalone(engine_, request_.rollback_images);
     if (containers.omitted_count > 0)
       inventory_.uncovered.push_back(fmt::format(
           "{} containers: their records exceed the limit, so remove some", containers.omitted_count));
@@ -189,6 +189,8 @@ class InventoryBuilder {
     for (const std::string& reference : request_.images) images[reference];
     for (const BackupItem& item : request_.known)
       if (item.kind == BackupKind::kImage) images[item.name];
+    for (const auto& [id, owner] : request_.rollback_images)
+      if (is_only_local_image(engine_, id)) images[id].insert({.container = owner});
     const std::set<std::string> needed = standalone_images(engine_);
     for (const auto& [id, live] : engine_.containers.all()) {
       const Container& container = live->record;

@@ -95,7 +95,8 @@ Task<void> InventoryMounts::measure() {
   };
   std::vector<MountCandidate*> undecided;
   for (auto& [name, mount] : selection_.mounts) {
-    if (coverage_of(mount) == MountCoverage::kNoContainer) add_job(mount.item, MeasureDepth::kType);
+    if (!mount.facts.has_container && coverage_of(mount) != MountCoverage::kCovered)
+      add_job(mount.item, MeasureDepth::kType);
     if (!depends_on_size(mount.facts, request_.coverage)) continue;
     undecided.push_back(&mount);
     add_job(mount.item, request_.is_manual ? MeasureDepth::kTotal : MeasureDepth::kThreshold);
@@ -111,8 +112,11 @@ Task<void> InventoryMounts::measure() {
   co_await measure_mounts(engine_.restic.loop, engine_.restic.shares, jobs);
 
   for (MountCandidate* mount : undecided) apply_size(*mount, sizes_[mount->item.name].size);
+  // A backup lacks nothing of a path that has no files, and will get none.
   for (auto& [name, mount] : selection_.mounts)
-    if (sizes_.contains(name) && sizes_.at(name).size.is_absent) mount.is_reported = false;
+    if (const auto job = sizes_.find(name); job != sizes_.end())
+      mount.is_reported &=
+          !job->second.size.is_absent && (mount.facts.has_container || !job->second.size.is_empty);
 }
 
 // Only evidence leaves a mount out. A count that has run out of time changes no earlier result.

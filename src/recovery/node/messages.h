@@ -3,7 +3,9 @@
 #pragma once
 #include "base/text.h"
 #include "model/backups_json.h"
+#include "model/home_json.h"
 #include "recovery/node/inventory_messages.h"
+#include "recovery/state/project_files.h"
 #include "recovery/storage/repository.h"
 #include "swarm/spec/backup_label.h"
 
@@ -18,6 +20,7 @@ struct NodeRequest {
   std::string operation;  // See BackupNodes::handle().
   ServiceLabels service_labels;
   std::vector<std::string> images;  // list: the references of all services
+  RollbackImages rollback_images;   // list
   BackupTarget target;
   std::string writer;
   std::vector<Transfer> transfers;  // A download has one, or the cluster volumes of a group.
@@ -44,6 +47,10 @@ struct NodeRequest {
   // The operations of project_steps.h. The stamp ends the names of the data that is set aside.
   std::string project, stamp;
   std::string saved_as;  // as the exchange has reported it
+  // The projects whose home the node is or becomes. With containers, the transfer is the copy of their files.
+  // Those stay out of `nested_paths`, which are host paths then, and of these, whose data has not returned.
+  HomeReleases releases;
+  std::vector<std::string> awaited_paths;
 
   RepositoryAccess access(const Transfer& transfer) const {
     return {target, transfer.item.repository, transfer.password, writer};
@@ -89,6 +96,7 @@ void fields(A& a, NodeRequest& r) {
   a("Operation", r.operation);
   a.opt("ServiceLabels", r.service_labels);
   a.opt("Images", r.images);
+  a.opt("RollbackImages", r.rollback_images);
   a("Target", r.target);
   a.opt("Writer", r.writer);
   a.opt("Transfers", r.transfers);
@@ -110,6 +118,8 @@ void fields(A& a, NodeRequest& r) {
   a.opt("Project", r.project);
   a.opt("Stamp", r.stamp);
   a.opt("SavedAs", r.saved_as);
+  a.opt("Releases", r.releases);
+  a.opt("AwaitedPaths", r.awaited_paths);
 }
 template <class A>
 void fields(A& a, NodeReply& r) {

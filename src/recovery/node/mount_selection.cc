@@ -68,7 +68,11 @@ class MountSelector {
       if (!users_.is_excluded({.name = name}))
         report(name, kBackupExcludeLabel,
                "this has no effect, because another container or the volume's label asks for it");
-    if (has_setup_files(engine_.containers, container))
+    const std::string project = label_value(container.config.labels, "com.docker.compose.project");
+    const bool has_release =
+        is_valid_name(project, 1) &&
+        engine_.restic.files.exists(engine_.data_root + "/project-state/" + project + "/release.json");
+    if (!has_release && has_setup_files(engine_.containers, container))
       selection_.uncovered.insert(fmt::format(
           "the files that were copied into {} before its start: keep their source, such as its Compose file",
           owner_of(container)));

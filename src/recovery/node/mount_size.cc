@@ -43,6 +43,7 @@ MountSize count_tree(HostFiles& files, MountSize size, int64_t limit_bytes,
 static Result<MountSize> read_mount_type(HostFiles& files, const std::string& path) {
   TRY(const FileInfo info, files.stat(path));
   MountSize size{.is_absent = !info.is_directory() && !info.is_regular()};
+  size.is_empty = info.is_directory() && files.is_empty_dir(path).value_or(false);
   TRY(size.real_path, files.real_path(path));
   // A directory sorts before everything below it.
   const auto mounts = files.mounts();

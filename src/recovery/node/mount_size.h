@@ -10,6 +10,7 @@ namespace panal {
 struct MountSize {
   std::string real_path;   // empty if the path could not be read
   bool is_absent = false;  // There is neither a directory nor a regular file.
+  bool is_empty = false;   // The directory has no entry.
   bool is_on_share = false, contains_share = false;
   int64_t size_bytes = 0;  // of the regular files
   bool is_exact = false;   // Otherwise, the size is a lower bound.

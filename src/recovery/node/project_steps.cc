@@ -140,7 +140,8 @@ Task<void> wait_for_health_check(const BackupEngine& engine, LivePtr live) {
 }
 
 // restore_standalone() starts no container that the node still has, so it only creates the missing ones.
-Task<Result<>> start_containers(const BackupEngine& engine, NodeRequest request, NodeReply& reply) {
+Task<Result<>> start_containers(const BackupEngine& engine, NodeRequest request, NodeReply& reply,
+                                Cancel cancel) {
   CO_TRYV(co_await remove_other_containers(engine, request));
   CO_TRY(StandaloneState state, decode_records(request.containers));
   std::vector<const Container*> records;
@@ -149,7 +150,7 @@ Task<Result<>> start_containers(const BackupEngine& engine, NodeRequest request,
     records.push_back(&saved.record);
   }
   request.containers = encode_json(state);
-  CO_TRY(reply.notes, co_await restore_standalone(engine, request));
+  CO_TRY(reply.notes, co_await restore_standalone(engine, request, std::move(cancel)));
 
   std::vector<std::string> errors;
   for (const StartStep& step : plan_start_order(records)) {
@@ -329,7 +330,7 @@ Task<Result<NodeReply>> take_node_step(const BackupEngine& engine, const NodeReq
   } else if (request.operation == kRemoveOtherContainers) {
     CO_TRYV(co_await remove_other_containers(engine, request));
   } else if (request.operation == kStartContainers) {
-    CO_TRYV(co_await start_containers(engine, request, reply));
+    CO_TRYV(co_await start_containers(engine, request, reply, std::move(cancel)));
   } else if (request.transfers.size() == 1 && !request.stamp.empty()) {
     co_return co_await take_item_step(engine, request, std::move(cancel));
   } else {

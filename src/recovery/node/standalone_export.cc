@@ -69,6 +69,12 @@ std::set<std::string> standalone_images(const BackupEngine& engine) {
   return references;
 }
 
+bool is_only_local_image(const BackupEngine& engine, const std::string& id) {
+  const auto image = engine.images.find(id);
+  return image && std::ranges::all_of(describe_used_image(engine.images.catalog(), id, (*image)->id).digests,
+                                      names_loopback_registry);
+}
+
 // Returns an empty string if the mount's data is not in a directory of this host.
 static std::string data_directory_of(const BackupEngine& engine, const MountPoint& mount) {
   if (const auto volume = engine.volumes.find(mount.name); volume && mount.driver == "local")
@@ -145,7 +151,7 @@ static StandaloneContainer describe_standalone(const BackupEngine& engine, const
   return saved;
 }
 
-Task<StandaloneRecords> export_standalone(const BackupEngine& engine) {
+Task<StandaloneRecords> export_standalone(const BackupEngine& engine, RollbackImages rollback_images) {
   const std::set<std::string> empty_dirs = co_await find_empty_directories(engine);
   StandaloneState state{.ingress = engine.certificates.settings()};
   if (const CertificateIssuer* issuer = engine.certificates.issuer()) state.issuer = *issuer;
@@ -154,6 +160,9 @@ Task<StandaloneRecords> export_standalone(const BackupEngine& engine) {
     if (network.scope == "local" && network.driver != "overlay" && !is_predefined_name(network.name) &&
         network.name != kEgressBridge)
       state.networks.push_back(network);
+  for (const auto& [id, owner] : rollback_images)
+    if (const auto image = engine.images.find(id))
+      state.rollback_images[owner] = describe_used_image(engine.images.catalog(), id, (*image)->id);
 
   StandaloneRecords records;
   size_t size_bytes = 0;

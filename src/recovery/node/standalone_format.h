@@ -1,4 +1,5 @@
 // The text of BackupNode::containers. It embeds the records of the node's database. The JSON keys are frozen.
+// The leader adds the key of recovery/state/project_files.h.
 #pragma once
 #include "model/certificates_json.h"
 #include "model/container_record_json.h"
@@ -29,6 +30,7 @@ struct StandaloneState {
   IngressSettings ingress;
   std::optional<CertificateIssuer> issuer;
   std::vector<HostCertificate> certificates;
+  std::map<std::string, StandaloneImage> rollback_images;  // by "PROJECT/SERVICE"
 };
 
 template <class A>
@@ -55,6 +57,7 @@ void fields(A& a, StandaloneState& s) {
   a("Ingress", s.ingress);
   a("Issuer", s.issuer);
   a("Certificates", s.certificates);
+  a.opt("RollbackImages", s.rollback_images);
 }
 
 }  // namespace panal

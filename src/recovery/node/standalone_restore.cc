@@ -9,7 +9,9 @@
 #include "engine/images/pull.h"
 #include "engine/networks/properties.h"
 #include "image/reference.h"
+#include "model/labels.h"
 #include "recovery/node/ledger.h"
+#include "recovery/node/project_files.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
 #include "swarm/spec/rehearsal.h"
@@ -19,6 +21,8 @@ namespace {
 
 // Unlike a label, an annotation cannot come from an image.
 constexpr const char* kRehearsalAnnotation = "panal.rehearsal";
+constexpr const char* kConfigHashLabel = "com.docker.compose.config-hash";
+constexpr const char* kIncompleteHash = "incomplete";
 // It counts from the start of the dependency.
 constexpr Duration kDependencyHealthTimeout = 2min;
 
@@ -95,13 +99,16 @@ bool has_own_files(HostFiles& files, const std::string& path, const std::vector<
 
 class StandaloneRestore {
  public:
-  StandaloneRestore(const BackupEngine& engine, const NodeRequest& request, StandaloneState state)
-      : engine_(engine), request_(request), state_(std::move(state)) {}
+  StandaloneRestore(const BackupEngine& engine, const NodeRequest& request, StandaloneState state,
+                    Cancel cancel)
+      : engine_(engine), request_(request), state_(std::move(state)), cancel_(std::move(cancel)) {}
 
   Task<Result<std::vector<std::string>>> run() {
     // A route that lacks its certificate would order a new one.
     CO_TRYV(co_await restore_ingress(engine_.certificates, state_));
     co_await create_networks();
+    const bool has_projects = !request_.releases.empty() || !request_.transfers.empty();
+    if (has_projects) co_await restore_projects();
 
     std::ranges::stable_sort(state_.containers, {}, [](const auto& saved) { return saved.record.created; });
     std::vector<const Container*> records;
@@ -110,7 +117,12 @@ class StandaloneRestore {
       if (const auto created = co_await create(saved); !created)
         record_failure("container " + saved.record.name, created.error());
     }
+    if (has_projects) CO_TRYV(co_await complete_containers());
     for (const StartStep& step : plan_start_order(records)) co_await start(step);
+    for (const auto& [owner, image] : state_.rollback_images)
+      if (const auto obtained = co_await obtain_saved_image(engine_, image); !obtained)
+        notes_.push_back(
+            fmt::format("service {} cannot be rolled back: {}", owner, obtained.error().message));
     CO_TRYV(co_await engine_.db.wait_synced(engine_.db.begin_sync()));
     if (!first_error_) co_return notes_;
     if (failed_.size() > 1)
@@ -184,8 +196,9 @@ class StandaloneRestore {
     if (path.empty()) co_return true;
     const auto contains_path = [&](const std::string& other) { return is_within(path, other); };
     const bool may_be_empty = was_empty || std::ranges::any_of(request_.restored, contains_path);
-    const auto examine = [path, may_be_empty,
+    const auto examine = [path, may_be_empty, had_none = mount.rw && without_data_.contains(path),
                           restored = request_.restored](HostFiles& files) -> Result<bool> {
+      if (had_none && !may_be_empty && files.is_directory(path)) return false;
       return files.exists(path) && (may_be_empty || has_own_files(files, path, restored));
     };
     co_return (co_await engine_.restic.shares.access_all({UserPath(path)}, examine)).value_or(false);
@@ -213,6 +226,41 @@ class StandaloneRestore {
           volume && is_shared_storage(volume->driver, volume->options, !mount.rw))
         return "the volume " + mount.name;
     return saved.physical_network.empty() ? "" : "the network " + saved.physical_network;
+  }
+
+  // ---- Projects
+
+  // Their files may be in a directory that a container writes to, and must not pass for its data.
+  Task<void> restore_projects() {
+    for (const StandaloneContainer& saved : state_.containers)
+      for (const MountPoint& mount : saved.record.mounts)
+        if (mount.type == "bind" && mount.rw && !co_await has_data(saved, mount))
+          without_data_.insert(clean_absolute_path(mount.source));
+    if (const auto restored = co_await restore_project_files(engine_, request_, notes_, cancel_); !restored)
+      record_failure("projects", restored.error());
+  }
+
+  // A project's release has the files that were copied into its containers.
+  Task<Result<>> complete_containers() {
+    const Records& records = engine_.containers.records();
+    const auto hash_of = [](const Container& c) { return label_value(c.config.labels, kConfigHashLabel); };
+    std::map<std::string, std::map<std::string, std::string>> incomplete;  // the hashes, by project and ID
+    for (const StandaloneContainer& saved : state_.containers)
+      if (const LivePtr live = records.get(saved.record.id); live && hash_of(live->record) == kIncompleteHash)
+        incomplete[label_value(saved.record.config.labels, "com.docker.compose.project")][saved.record.id] =
+            hash_of(saved.record);
+    for (const auto& [project, hashes] : incomplete) {
+      const auto completed =
+          co_await complete_project_containers(engine_, request_, project, hashes, cancel_);
+      if (!completed) notes_.push_back("project " + project + ": " + completed.error().message);
+      for (const std::string& id : completed.value_or(std::vector<std::string>()))
+        if (const LivePtr live = records.get(id); live && hashes.contains(id))
+          CO_TRYV(co_await engine_.containers.updates().set_label(live, kConfigHashLabel, hashes.at(id)));
+    }
+    for (StandaloneContainer& saved : state_.containers)
+      if (const LivePtr live = records.get(saved.record.id); live && hash_of(live->record) != kIncompleteHash)
+        saved.lacks_setup_files &= !has_setup_files(engine_.containers, live->record);
+    co_return Result<>{};
   }
 
   // ---- Containers
@@ -282,9 +330,9 @@ class StandaloneRestore {
     if (c.state.phase != Phase::kExited || !(co_await describe_missing_data(saved)).empty()) c.state = {};
     c.desired_state = c.state.phase == Phase::kExited ? DesiredState::kStopped : DesiredState::kNone;
     // `compose up` copies its files only into a container that it creates.
-    if (const auto hash = c.config.labels.find("com.docker.compose.config-hash");
+    if (const auto hash = c.config.labels.find(kConfigHashLabel);
         saved.lacks_setup_files && hash != c.config.labels.end())
-      hash->second = "incomplete";
+      hash->second = kIncompleteHash;
     c.restart_count = 0;
     c.paused_for_commit = false;
     c.networks.clear();
@@ -382,6 +430,8 @@ class StandaloneRestore {
   const BackupEngine& engine_;
   const NodeRequest& request_;
   StandaloneState state_;
+  const Cancel cancel_;
+  std::set<std::string> without_data_;  // the sources of writable mounts, before the projects' files came
   std::map<std::string, Result<std::string>> image_ids_;  // by the saved ID
   std::vector<std::string> notes_;
   std::set<std::string> failed_;  // "container NAME" and "network NAME", for the next attempt
@@ -391,10 +441,11 @@ class StandaloneRestore {
 
 }  // namespace
 
-Task<Result<std::vector<std::string>>> restore_standalone(const BackupEngine& engine, NodeRequest request) {
-  if (request.containers.empty()) co_return std::vector<std::string>();
-  CO_TRY(StandaloneState state, decode_json<StandaloneState>(request.containers));
-  StandaloneRestore restore(engine, request, std::move(state));
+Task<Result<std::vector<std::string>>> restore_standalone(const BackupEngine& engine, NodeRequest request,
+                                                          Cancel cancel) {
+  CO_TRY(StandaloneState state,
+         decode_json<StandaloneState>(request.containers.empty() ? "{}" : request.containers));
+  StandaloneRestore restore(engine, request, std::move(state), std::move(cancel));
   co_return co_await restore.run();
 }
 

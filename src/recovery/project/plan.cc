@@ -135,6 +135,16 @@ class Planner {
       TRY(home->node_id, find_present_node(home->node_id, home->hostname));
       home->machine_id = input_.nodes.at(home->node_id).machine;
     }
+    return input_.store && input_.backup ? add_files() : Result<>{};
+  }
+
+  Result<> add_files() {
+    for (const BackupNode& node : manifest_.nodes) {
+      const BackupItem files = find_project_files(node);
+      if (!files.has_copy() || !list_home_releases(*input_.backup, node).contains(project_)) continue;
+      TRY(const std::string id, find_present_node(node.id, node.name));
+      state_.files = {{files, id, input_.nodes.at(id).name}};
+    }
     return {};
   }
 

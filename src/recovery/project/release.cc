@@ -80,6 +80,22 @@ Result<> add_swarm_part(const Store& store, const std::string& project, ProjectR
   return {};
 }
 
+Result<> keep_services_stopped(const ProjectRelease& release, HomeRelease& at_home) {
+  TRY(const auto states, decode_containers(release));
+  std::map<std::string, uint64_t> unstopped;  // the number of such containers, by service
+  for (const auto& [node_id, state] : states)
+    for (const StandaloneContainer& saved : state.containers) {
+      const Container& c = saved.record;
+      const bool is_stopped = !is_running(c.state.phase) && c.desired_state == DesiredState::kStopped;
+      unstopped[label_value(c.config.labels, "com.docker.compose.service")] += is_stopped ? 0 : 1;
+    }
+  for (HomeService& service : at_home.services)
+    if (const auto count = unstopped.find(service.name);
+        count != unstopped.end() && !service.must_complete && (count->second == 0 || service.replicas == 0))
+      service.replicas = count->second;
+  return {};
+}
+
 // ---- Services
 
 static Result<Command> recreate_network(const control::Context& context, const ClusterNetwork& removed) {

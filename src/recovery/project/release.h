@@ -10,6 +10,9 @@ namespace panal::project_restore {
 Result<std::map<std::string, StandaloneState>> decode_containers(const ProjectRelease& release);
 // Adds what the swarm has of the project. The release must have its containers.
 Result<> add_swarm_part(const Store& store, const std::string& project, ProjectRelease& release);
+// Makes the release at home leave those services stopped, and only those, whose containers a person has
+// stopped.
+Result<> keep_services_stopped(const ProjectRelease& release, HomeRelease& at_home);
 // Returns the mounts' volumes and host paths on one node, and whether each is writable.
 Result<std::map<std::string, bool>> list_container_mounts(const ProjectRelease& release,
                                                           const std::string& node_id);

@@ -39,6 +39,7 @@ struct State {
   Position position;
   std::vector<PlacedItem> items;
   std::vector<BackupItem> images;  // the copies that the release may need
+  std::vector<PlacedItem> files;   // the copy of the files of its home's projects, if the backup has one
   ProjectRelease restored, previous;
   bool has_paused_backups = false;
   std::vector<std::string> notes;
@@ -97,6 +98,7 @@ void fields(A& a, State& s) {
   fields(a, s.position);
   a("Items", s.items);
   a.opt("Images", s.images);
+  a.opt("Files", s.files);
   a("Restored", s.restored);
   a("Previous", s.previous);
   a.opt("PausedBackups", s.has_paused_backups);

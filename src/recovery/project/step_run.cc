@@ -117,6 +117,7 @@ class StepRun {
     std::set<std::string> ids;
     for (const ProjectRelease* release : {&state_.restored, &state_.previous})
       for (const auto& [id, records] : release->containers) ids.insert(id);
+    for (const PlacedItem& files : state_.files) ids.insert(files.node_id);
     return ids;
   }
 
@@ -139,6 +140,15 @@ class StepRun {
     }
   }
 
+  void add_source(const std::string& node_id, NodeRequest& request) const {
+    if (const ProjectStart& at_home = state_.restored.at_home;
+        at_home.home && at_home.home->node_id == node_id)
+      request.releases[project_] = *at_home.present;
+    for (const PlacedItem& files : state_.files)
+      if (files.node_id == node_id)
+        request.transfers.push_back({files.item, archive_.access(files.item.repository).password});
+  }
+
   Task<Result<>> ask_for_containers(std::string step, std::string node_id) {
     NodeRequest request{.operation = step};
     const auto& containers = state_.goal().containers;
@@ -150,6 +160,7 @@ class StepRun {
       if (request.operation == kObtainImages && !is_undo_ && image.is_node_image &&
           (image.node_id == node_id || containers.size() == 1))
         request.transfers.push_back({image, archive_.access(image.repository).password});
+    if (step == kStartContainers && !is_undo_) add_source(node_id, request);
     auto reply = co_await ask(node_id, std::move(request));
     if (reply)
       for (const std::string& text : reply->notes) note(text);
@@ -304,6 +315,7 @@ class StepRun {
     CO_TRYV(co_await propose([&](const control::Context& control) -> Result<Command> {
       const StackHistory history = stack_history(control.store, project_);
       ProjectStart start = state_.goal().at_home;
+      TRYV(keep_services_stopped(state_.goal(), *start.present));
       if (const RecordedHome* current = history.current_home();
           current && current->release.content == start.present->content &&
           current->release.services == start.present->services)

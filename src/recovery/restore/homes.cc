@@ -7,10 +7,19 @@
 
 namespace panal {
 
-// The machine may have joined again since the project's last deployment.
-static bool is_former_home(const ProjectHome& home, const BackupNode& former) {
-  return home.node_id == former.id ||
-         (!former.machine.empty() && home.machine_id == former.machine && home.hostname == former.name);
+// A home that is back has newer data than the backup.
+static bool moves_to(const Store& store, const ProjectHome& home, const Node* successor) {
+  const Node* current = stacks::find_home_node(store, home);
+  return !current || current == successor || current->state != NodeState::kReady;
+}
+
+HomeReleases list_moving_releases(const Store& store, const BackupNode& former,
+                                  const std::string& successor_id) {
+  HomeReleases releases = list_home_releases(store, former);
+  std::erase_if(releases, [&](const auto& entry) {
+    return !moves_to(store, *store.stacks.at(entry.first).home, store.node(successor_id));
+  });
+  return releases;
 }
 
 Command move_homes(const Store& store, const BackupNode& former, const Node& successor, WallTime now,
@@ -18,19 +27,12 @@ Command move_homes(const Store& store, const BackupNode& former, const Node& suc
   Command command;
   command.time = now;
   for (const auto& [project, history] : store.stacks) {
-    if (!history.home || !is_former_home(*history.home, former)) continue;
-    // A home that is back has newer data than the backup.
-    const Node* current = stacks::find_home_node(store, *history.home);
-    if (current && current != &successor && current->state == NodeState::kReady) continue;
-
+    if (!history.home || !is_home(*history.home, former) || !moves_to(store, *history.home, &successor))
+      continue;
     command.home_changes.push_back(
         {project, HomeChange::Action::kMove, stacks::make_project_home(successor)});
-    if (current != &successor && history.has_services())
-      notes.push_back(
-          fmt::format("the home of project {} is now {}: put back the files that were only in its directory, "
-                      "such as .env, "
-                      "and then run `panal deploy` or `panal git redeploy`, which sends the others again",
-                      project, display_name(successor)));
+    if (stacks::find_home_node(store, *history.home) != &successor && history.has_services())
+      notes.push_back(fmt::format("the home of project {} is now {}", project, display_name(successor)));
   }
   return command;
 }

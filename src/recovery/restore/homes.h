@@ -1,7 +1,6 @@
 // Gives the projects of a node in a backup their new home. It does no I/O.
 #pragma once
-#include "recovery/node/messages.h"
-#include "store/store.h"
+#include "recovery/state/project_files.h"
 
 namespace panal {
 
@@ -9,5 +8,8 @@ namespace panal {
 // machine.
 Command move_homes(const Store& store, const BackupNode& former, const Node& successor, WallTime now,
                    std::vector<std::string>& notes);
+// Returns the releases of the projects that it moves.
+HomeReleases list_moving_releases(const Store& store, const BackupNode& former,
+                                  const std::string& successor_id);
 
 }  // namespace panal

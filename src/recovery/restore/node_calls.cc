@@ -3,6 +3,7 @@
 #include "recovery/restore/homes.h"
 #include "recovery/restore/plan.h"
 #include "recovery/restore/succession.h"
+#include "recovery/restore/waiting_containers.h"
 #include "store/rules.h"
 #include "swarm/control/lookup.h"
 
@@ -46,17 +47,32 @@ Task<Result<NodeReply>> restore_items_on(const BackupContext& context, const Bac
   co_return reply;
 }
 
+static std::vector<std::string> list_host_paths(const std::vector<BackupItem>& items) {
+  std::vector<std::string> paths;
+  for (const BackupItem& item : items) paths.insert(paths.end(), {item.host_path(), item.real_path});
+  std::erase(paths, "");
+  return paths;
+}
+
 Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext& context,
-                                                             std::string node_id, std::string records,
-                                                             std::vector<BackupItem> restored,
-                                                             Cancel cancel) {
+                                                             const BackupArchive& archive,
+                                                             std::string node_id, BackupNode former,
+                                                             ContainerData data) {
   NodeRequest request{.operation = "containers",
-                      .containers = std::move(records),
-                      .is_rehearsal = context.objects.is_rehearsal()};
-  for (const BackupItem& item : restored)
+                      .target = archive.target(),
+                      .writer = archive.writer(),
+                      .nested_paths = list_host_paths(data.pending),
+                      .is_rehearsal = context.objects.is_rehearsal(),
+                      .awaited_paths = list_host_paths(data.awaited)};
+  CO_TRY(request.containers, without_waiting_containers(former.containers, data.awaited));
+  for (const BackupItem& item : data.restored)
     if (item.kind != BackupKind::kImage && !item.is_definition) request.restored.push_back(item.name);
+  if (const Store* store = context.objects.store())
+    request.releases = list_moving_releases(*store, former, node_id);
+  if (const BackupItem files = find_project_files(former); files.has_copy())
+    request.transfers.push_back({files, archive.access(files.repository).password});
   CO_TRY(NodeReply reply,
-         co_await context.nodes.ask(std::move(node_id), std::move(request), std::move(cancel)));
+         co_await context.nodes.ask(std::move(node_id), std::move(request), archive.cancel()));
   if (reply.notes.size() > kMaxContainerNotes) reply.notes.resize(kMaxContainerNotes);
   for (std::string& note : reply.notes) note = limit_node_text(note);
   co_return std::move(reply.notes);

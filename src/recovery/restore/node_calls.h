@@ -11,10 +11,17 @@ Task<Result<>> propose_until_current(const BackupContext& context,
 Task<Result<NodeReply>> restore_items_on(const BackupContext& context, const BackupArchive& archive,
                                          std::string node_id, std::vector<BackupItem> items,
                                          NodeRequest request = {});
-// Makes a node create the containers of the former one. `restored` are the items that it has. Returns notes.
+// The items of a former node, by how far its successor is with them.
+struct ContainerData {
+  std::vector<BackupItem> restored;
+  std::vector<BackupItem> awaited;  // They have failed or wait, and so do the containers that need them.
+  std::vector<BackupItem> pending;  // Only services need them, and they may return at any time.
+};
+// Makes a node create the containers of the former one, and the directories of its projects. Returns notes.
 Task<Result<std::vector<std::string>>> restore_containers_on(const BackupContext& context,
-                                                             std::string node_id, std::string records,
-                                                             std::vector<BackupItem> restored, Cancel cancel);
+                                                             const BackupArchive& archive,
+                                                             std::string node_id, BackupNode former,
+                                                             ContainerData data);
 // Proposes hand_over_placement(). Returns its notes.
 Task<Result<std::vector<std::string>>> hand_over_to(const BackupContext& context, BackupNode former,
                                                     std::string node_id);

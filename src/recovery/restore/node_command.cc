@@ -13,7 +13,6 @@
 #include "recovery/restore/overlaps.h"
 #include "recovery/restore/rival_copies.h"
 #include "recovery/restore/succession.h"
-#include "recovery/restore/waiting_containers.h"
 #include "recovery/state/item_users.h"
 #include "recovery/state/swarm_backup.h"
 #include "swarm/control/lookup.h"
@@ -204,10 +203,9 @@ Task<Result<ItemsRestoreResult>> restore_node(const BackupContext& context, Back
         !moves.empty())
       CO_TRYV(co_await manager->propose(std::move(moves)));
   }
-  if (!former.containers.empty()) {
-    CO_TRY(std::string records, without_waiting_containers(former.containers, failed));
-    const auto unstarted = co_await restore_containers_on(context, successor.meta.id, std::move(records),
-                                                          restore.restored, cancel);
+  if (!former.containers.empty() || !list_home_releases(manager->store(), former).empty()) {
+    const auto unstarted = co_await restore_containers_on(context, archive, successor.meta.id, former,
+                                                          {.restored = restore.restored, .awaited = failed});
     if (!unstarted) co_return fail(downloaded ? unstarted.error() : downloaded.error());
     notes.insert(notes.end(), unstarted->begin(), unstarted->end());
   }

@@ -11,6 +11,7 @@
 #include "recovery/backups/item_records.h"
 #include "recovery/restore/succession.h"
 #include "recovery/state/item_users.h"
+#include "recovery/state/project_files.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/local_volumes.h"
 #include "swarm/stacks/home.h"
@@ -179,7 +180,8 @@ std::vector<FormerNode> list_former_nodes(const BackupManifest& manifest, const 
     if (node.removed_after != WallTime{} &&
         std::ranges::count(manifest.items, node.id, &BackupItem::node_id) == 0)
       continue;
-    const bool has_records = !std::exchange(node.containers, {}).empty();
+    const bool has_records =
+        !std::exchange(node.containers, {}).empty() || (backup && !list_home_releases(*backup, node).empty());
     nodes.push_back(
         {.node = std::move(node), .containers = has_records ? RestoreStep::kPending : RestoreStep::kSkipped});
   }

@@ -4,9 +4,7 @@
 
 #include "base/log.h"
 #include "recovery/backups/survey.h"
-#include "recovery/restore/node_calls.h"
 #include "recovery/restore/overlaps.h"
-#include "recovery/restore/waiting_containers.h"
 #include "swarm/control/volumes.h"
 
 namespace panal {
@@ -192,8 +190,8 @@ Task<void> Restorer::download(Attempt<RestoreItem>& attempt, BackupArchive archi
 // ---- Labels and containers
 
 // Returns nullopt while an item of the containers has yet to get its first attempt, or to end it.
-std::optional<Restorer::ContainerData> Restorer::find_container_data(const RestoreState& restore,
-                                                                     const FormerNode& former) {
+std::optional<ContainerData> Restorer::find_container_data(const RestoreState& restore,
+                                                           const FormerNode& former) {
   ContainerData data;
   for (const RestoreItem& entry : restore.items) {
     if (entry.item.node_id != former.node.id) continue;
@@ -203,7 +201,11 @@ std::optional<Restorer::ContainerData> Restorer::find_container_data(const Resto
                                           : std::ranges::all_of(entry.item.owners, is_service);
     if (entry.step == RestoreStep::kDone && entry.node_id == former.successor_id)
       data.restored.push_back(entry.item);
-    if (entry.has_ended() || is_only_for_services || !entry.item.has_copy()) continue;
+    if (entry.has_ended() || !entry.item.has_copy()) continue;
+    if (is_only_for_services) {
+      data.pending.push_back(entry.item);
+      continue;
+    }
     // An item that is retried keeps the message of its failure.
     if (entry.message.empty()) return std::nullopt;
     data.awaited.push_back(entry.item);
@@ -251,10 +253,8 @@ Task<void> Restorer::succeed(Attempt<FormerNode>& attempt, BackupArchive archive
   const auto create_containers = [&]() -> Task<Result<std::vector<std::string>>> {
     CO_TRY(const BackupManifest manifest, co_await archive.read_manifest(backup_id));
     const auto node = std::ranges::find(manifest.nodes, former.node.id, &BackupNode::id);
-    CO_TRY(std::string records,
-           without_waiting_containers(node == manifest.nodes.end() ? "" : node->containers, data.awaited));
-    co_return co_await restore_containers_on(context_, former.successor_id, std::move(records), data.restored,
-                                             archive.cancel());
+    co_return co_await restore_containers_on(context_, archive, former.successor_id,
+                                             node == manifest.nodes.end() ? former.node : *node, data);
   };
   const auto take_step = [&]() -> Task<Result<std::vector<std::string>>> {
     CO_TRY(auto done,

@@ -2,7 +2,7 @@
 // for them. Each node downloads one item at a time. A new leader repeats those that were interrupted.
 #pragma once
 #include "base/backoff.h"
-#include "recovery/backups/context.h"
+#include "recovery/restore/node_calls.h"
 #include "recovery/restore/placement.h"
 
 namespace panal {
@@ -37,11 +37,6 @@ class Restorer {
     NodeInventories inventories;
     std::map<std::string, MonoTime> next_surveys;  // by node ID
     MonoTime next_write;
-  };
-
-  // The items of a former node that its successor has, and those that have failed or wait.
-  struct ContainerData {
-    std::vector<BackupItem> restored, awaited;
   };
 
   static std::optional<ContainerData> find_container_data(const RestoreState& restore,

@@ -220,10 +220,14 @@ static std::string parent_flag(const std::string& parent) {
   return parent.empty() ? "--force" : "--parent=" + parent;
 }
 
-Task<Result<BackupCopy>> Repository::add_live_directory(std::string dir, std::string parent) {
-  return add({.args = {parent_flag(parent), "--tag", kLiveSnapshotTag, kResticDataDir},
-              .source_dir = std::move(dir),
-              .refuses_linked_source = true});
+Task<Result<BackupCopy>> Repository::add_live_directory(std::string dir, std::string parent,
+                                                        std::vector<std::string> excluded_patterns) {
+  ResticJob job{.args = {parent_flag(parent), "--tag", kLiveSnapshotTag, kResticDataDir},
+                .source_dir = std::move(dir),
+                .refuses_linked_source = true};
+  for (const std::string& pattern : excluded_patterns)
+    job.args.push_back(fmt::format("--exclude={}/{}", kResticDataDir, pattern));
+  return add(std::move(job));
 }
 
 Task<Result<BackupCopy>> Repository::add_clone(std::string dir, std::string parent) {
@@ -403,7 +407,9 @@ Task<Result<>> Repository::check(int percent_of_data) {
 Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories) {
   for (const std::string& name : host.files.list_dir_or_empty(host.cache_dir)) {
     const std::string owner = name.substr(0, name.rfind(kManifestDirSuffix));
-    if (owner == kIndexRepository || std::ranges::count(repositories, owner) > 0) continue;
+    if (owner == kIndexRepository || owner.starts_with(kProjectFilesPrefix) ||
+        std::ranges::count(repositories, owner) > 0)
+      continue;
     const auto remove = [&] { return host.files.remove_tree(host.cache_dir + "/" + name); };
     (void)co_await blocking(host.loop, remove, Lane::kLong);  // The next backup tries again.
   }

@@ -17,6 +17,9 @@ using Cancel = std::shared_ptr<CancelToken>;
 // content under a file's current times.
 inline constexpr const char* kLiveSnapshotTag = "live";
 
+// The start of the names of the repositories that have the files of a node's projects.
+inline constexpr const char* kProjectFilesPrefix = "projects-";
+
 // What this node needs to run restic. It outlives all repositories.
 struct ResticHost {
   Loop& loop;
@@ -64,8 +67,10 @@ class Repository {
 
   // A copy of these two has a flaw if it lacks entries that cannot be read.
   // restic skips the files that have the same size, mtime, ctime and inode in the snapshot `parent`. Without
-  // a parent, it reads all. The path must have no symbolic link, and may be a regular file.
-  Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent);
+  // a parent, it reads all. The path must have no symbolic link, and may be a regular file. The patterns are
+  // relative to it.
+  Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent,
+                                              std::vector<std::string> excluded_patterns = {});
   // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
   Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
   // The snapshot has the files in kResticFilesDir + "/backup". It also reserves space for remove().
@@ -114,7 +119,7 @@ class Repository {
   std::string restic_errors_;  // the standard error of the last failed run_once()
 };
 
-// Deletes the caches of all repositories but these.
+// Deletes the caches of all repositories of items but these.
 Task<void> remove_other_caches(const ResticHost& host, std::vector<std::string> repositories);
 
 }  // namespace panal

@@ -171,6 +171,19 @@ class CoverageTest(CoverageCase):
         self.back_up()
         self.assertEqual((self.covered(), self.uncovered()), ({dumps, reports}, ""))
 
+    def test_a_path_without_files_or_a_container_is_not_listed(self):
+        moved, emptied = self.directory("moved"), self.directory("emptied")
+        self.create("app", "-v", moved + ":/a", "-v", emptied + ":/b")
+        self.set_target(self.storage.directory())
+        self.panal("backup", "target", "--bind-mounts", "labeled").check()
+        self.panal("rm", "app").check()
+        self.back_up()
+        self.assertEqual([path in self.uncovered() for path in (moved, emptied)], [True, True])
+        shutil.rmtree(moved)
+        os.unlink(emptied + "/file")
+        self.back_up()
+        self.assertEqual(self.uncovered(), "")
+
 
 class CoveredRestoreTest(CoverageCase):
     managers, workers = 1, 1

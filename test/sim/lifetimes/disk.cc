@@ -217,6 +217,15 @@ Result<> MemoryDisk::make_directory(const std::string& path, int) {
   return make_directories(path) ? Result<>{} : fail(sys_error(ENOTDIR, "mkdir", path));
 }
 
+Result<> MemoryDisk::make_owned_directory(const std::string& path, const project::FileAccess& access) {
+  TRYV(make_directory(path, 0));
+  project::FileStatus& created = find(path)->status;
+  created.mode = access.mode;
+  created.uid = access.uid.value_or(created.uid);
+  created.gid = access.gid.value_or(created.gid);
+  return {};
+}
+
 Result<> MemoryDisk::remove_all(const std::string& path) {
   TRYV(host_.step());
   erase(path);

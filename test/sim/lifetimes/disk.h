@@ -47,6 +47,7 @@ class MemoryDisk final : public project::Disk {
   Result<> remove(const std::string& root, const std::string& path) override;
   Result<> save(const std::string& path, const project::ByteSource& content) override;
   Result<> make_directory(const std::string& path, int mode) override;
+  Result<> make_owned_directory(const std::string& path, const project::FileAccess& access) override;
   Result<> remove_all(const std::string& path) override;
   Result<Fd> lock(const std::string& directory, project::LockMode mode) override;
 
