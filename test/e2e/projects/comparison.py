@@ -158,6 +158,8 @@ class Comparison:
         release = self.snapshot(pulls=False)
         release.fault = self.generator.draw_fault()
         self.history.append(" ".join(release.fault))
+        if not self.is_remote:  # An undo leaves a person's own edit of a mounted file.
+            release.mounted = dict(self.current.mounted)
         for role, service in release.model.services.items():  # An undo keeps an anonymous volume that the failed release has added.
             if role in self.current.model.services and "/anonymous" not in self.current.model.services[role].volumes:
                 release.model.services[role] = dataclasses.replace(service, volumes=tuple(volume for volume in service.volumes if volume != "/anonymous"))
@@ -169,8 +171,8 @@ class Comparison:
 
     def roll_back(self, revision: str) -> None:
         release = self.revisions[revision]
-        self.command(self.source, "stack", "rollback", "--yes", "--abandon-data", self.project, revision)
         self.check_out(release)
+        self.command(self.source, "stack", "rollback", "--yes", "--abandon-data", self.project, revision)
         self.expect(release, Direction.ROLLBACK)
         self.record_revision(release)
 

@@ -4,7 +4,7 @@ from case import _ClusterCase
 from cluster import PATIENCE
 from lab import until
 from panal_cli import panal
-from projects.fixture import containers, runs
+from projects.fixture import Copy, containers, runs
 from upgrades.test_formats_1_to_5 import OldCluster
 
 DAY = "2027-01-05 01:00:00"
@@ -35,10 +35,19 @@ class FormatEighteenTest(_ClusterCase):
         until(lambda: result() == "succeeded", "the deployment succeeds", PATIENCE)
         self.assertEqual(set(runs(self.home, "mail")), {"mail-db-1", "mail-worker-1"})
 
-    def test_2_a_rollback_restores_the_files_and_keeps_the_variable(self):
+    def test_2_the_same_files_restart_nothing(self):
+        self.home.wait_running("shop-web-1")
+        before = runs(self.home)
+        laptop = Copy(self.manager, "/home/user/shop")
+        for name in ("compose.yaml", "site.conf"):
+            laptop.write(name, self.home.run_in("cat", f"{self.home.data_root}/projects/shop/{name}").check().out)
+        laptop.deploy().check()
+        self.assertEqual(runs(self.home), before)
+
+    def test_3_a_rollback_restores_the_files_and_keeps_the_variable(self):
         site = self.home.data_root + "/projects/shop/site.conf"
         self.cluster.wait_tasks("shop_api", 2)
         self.assertEqual(self.home.run_in("cat", site).out, "2")
-        panal(self.manager, "stack", "rollback", "shop").check()
+        panal(self.manager, "stack", "rollback", "shop", "1").check()
         self.assertEqual(self.home.run_in("cat", site).out, "1")
         self.assertIn("KEY=stored", containers(self.home)["shop-web-1"]["Config"]["Env"])
