@@ -83,6 +83,11 @@ Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location)
   for (const std::string& path : paths)
     if (!path.empty()) TRYV(add_file(path));
 
+  TRY(const std::string others, run_git(root_, {"ls-files", "-z", "--others", "--directory"}));
+  for (const std::string& path : split(others, '\0'))
+    if (!path.empty() && tree_.untracked.size() < project::kMaxSentFiles)
+      tree_.untracked.push_back(to_utf8(clean_path(path)));
+
   tree_.is_git = true;
   tree_.repository = name_repository(root_);
   tree_.subdirectory = clean_path(location.dir.substr(root_.size()));

@@ -198,8 +198,11 @@ class Resolver {
     goal_.intent.named = files_->named();
     goal_.intent.seeds = files_->seeds();
     find_obsolete_services();
+    // The projects of a repository share its URL, and a name on the command line asks for another project.
+    const bool names_project = source_.tree && !source_.directory_id.empty() && !source_.has_name;
     if (!home_.previous && home_.containers.empty())
-      TRYV(find_predecessor(machine_, store_, release_, home_));
+      TRYV(find_predecessor(machine_, store_, release_, names_project ? source_.tree->origin.copy : "",
+                            home_));
     TRY(Plan plan, make_plan(machine_, store_, home_, goal_));
     if (auto missing = find_missing_variables(candidate, &plan); !missing.empty())
       return ask_for(std::move(missing));

@@ -165,8 +165,7 @@ class ConsequenceFinder {
     if (writes_ && !may_write)
       add(ConsequenceKind::kNewDirectory, release_.directory,
           "The project lives in {} on its node. Deployments from elsewhere will write files there, and keep "
-          "a "
-          "copy of each that was changed on the node.",
+          "a copy of each that was changed on the node.",
           release_.directory);
     if (writes_) check_age_of_copy();
     if (!home_.is_elsewhere) check_omitted_files();
@@ -242,8 +241,14 @@ class ConsequenceFinder {
 
   void check_variables() {
     const Release& previous = *home_.previous;
+    const Variables now = read_env_files(release_.inputs), before = read_env_files(previous.inputs);
+    const auto is_edited = [&](const std::string& name) {
+      return now.contains(name) && (!before.contains(name) || before.at(name) != now.at(name));
+    };
     for (const auto& [name, value] : previous.inputs.environment) {
-      if (project_.variables.contains(name) || previous.stored_variables.contains(name)) continue;
+      if (release_.inputs.environment.contains(name) || is_edited(name) ||
+          previous.stored_variables.contains(name))
+        continue;
       compose::ProjectInputs with_variable = release_.inputs;
       with_variable.environment[name] = value;
       if (const auto other = compose::load_recorded_project(with_variable);
@@ -253,12 +258,8 @@ class ConsequenceFinder {
             "store it.",
             name);
     }
-    if (release_.stored_variables.empty()) return;
-    const Variables now = read_env_files(release_.inputs), before = read_env_files(previous.inputs);
     for (const auto& [name, value] : release_.stored_variables) {
-      const bool is_edited =
-          now.contains(name) && (!before.contains(name) || before.at(name) != now.at(name));
-      if (is_edited && now.at(name) != value && !source_.set_variables.contains(name))
+      if (is_edited(name) && now.at(name) != value && !source_.set_variables.contains(name))
         add(ConsequenceKind::kWithholdsChange, name,
             "The env file has a new value for {0}, but the one that is stored with the project applies; "
             "--env-rm {0} would remove that.",

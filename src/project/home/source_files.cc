@@ -74,6 +74,7 @@ SourceFiles::SourceFiles(const Machine& machine, const Store& store, const HomeS
     if (!locate(path).empty() && !version.empty()) versions_[locate(path)] = version;
   std::ranges::transform(tree_.private_files, std::inserter(private_, private_.end()), locate);
   std::ranges::transform(tree_.large_files, std::inserter(large_, large_.end()), locate);
+  std::ranges::transform(tree_.untracked, std::inserter(untracked_, untracked_.end()), locate);
   for (const auto& [path, base] : tree_.bases.value_or(FileVersions())) named_[locate(path)] = base;
   for (const auto& [path, base] : named_) files_[path] = describe(path);
   if (!is_partial_) return;
@@ -82,13 +83,11 @@ SourceFiles::SourceFiles(const Machine& machine, const Store& store, const HomeS
   for (const auto& [path, record] : ledger_.files) {
     if (record.version.empty() || disk_.read_version(path) != record.version) continue;
     const bool is_known = earlier.contains(path) && earlier.at(path).version == record.version;
-    files_.try_emplace(path, is_known ? earlier.at(path) : describe(path));
+    files_.try_emplace(path, is_known ? earlier.at(path) : observe_files(disk_, {path})[path]);
   }
 }
 
 ReleaseFile SourceFiles::describe(const std::string& path) const {
-  if (!versions_.contains(path))
-    return {.version = ledger_.files.at(path).version, .link = disk_.read_link(path)};
   const std::string& version = versions_.at(path);
   const auto target = is_link(version) ? tree_.contents.find(digest_of(version)) : tree_.contents.end();
   // A tree of changes has no modes, so its files stay what they were.
@@ -133,6 +132,13 @@ bool SourceFiles::is_written(const std::string& path) const {
   facts.is_in_writable_mount = std::ranges::any_of(writable_, std::bind_front(is_within, path));
   const FileVerdict verdict = judge_file(&manifest.at(path), facts);
   return verdict == FileVerdict::kWrite || verdict == FileVerdict::kOverwrite;
+}
+
+bool SourceFiles::is_removed(const std::string& path) const {
+  if (is_partial_ || !ledger_.files.contains(path) || versions_.contains(path)) return false;
+  for (std::string above = path; above.size() > root_.size(); above = compose::parent_dir(above))
+    if (untracked_.contains(above)) return false;
+  return true;
 }
 
 bool SourceFiles::has(const std::string& path) const { return disk_.exists(path) || changes(path); }
@@ -180,7 +186,7 @@ Result<std::string> SourceFiles::read(const std::string& requested) {
   const std::string path = resolve(requested, &links);
   if (!versions_.contains(path)) {
     const bool is_deleted =
-        !is_partial_ && ledger_.files.contains(path) && is_within(path, directory_) &&
+        is_removed(path) && is_within(path, directory_) &&
         judge_file(nullptr, read_file_facts(store_, ledger_, {}, path, disk_.read_version(path))) ==
             FileVerdict::kWrite;
     return is_deleted ? fail(Code::kNotFound, "open " + requested + ": no such file or directory")
@@ -201,7 +207,7 @@ void SourceFiles::select_mounted(const std::string& source, bool is_writable,
   const bool is_data = !tree_.is_git && is_writable && !versions_.contains(resolve(source));
   bool differs = false;
   for (const std::string& path : list_reachable(source)) {
-    const bool is_seed = is_data || is_placeholder(path);
+    const bool is_seed = (is_data && !ledger_.files.contains(path)) || is_placeholder(path);
     if (!is_seed)
       files_.try_emplace(path, describe(path));
     else if (!disk_.exists(is_data ? source : compose::parent_dir(path)))
@@ -230,15 +236,19 @@ Result<> SourceFiles::select(const compose::Project& project, std::vector<std::s
   for (const std::string& source : mounted) select_mounted(source, is_writable(resolve(source)), warnings);
   for (const std::string& source : built)
     for (const std::string& path : list_reachable(source)) files_.try_emplace(path, describe(path));
-  // A file goes only once the repository has lost it.
-  for (const auto& [path, record] : ledger_.files)
-    if (tree_.is_git && versions_.contains(path) && !record.version.empty())
-      files_.try_emplace(path, describe(path));
   std::erase_if(files_, [&](const auto& entry) {
     const std::string& path = entry.first;
     const bool is_selected = tree_.is_git || is_partial_ || entry.second.is_env || named_.contains(path);
     return !is_selected && is_writable(path) && !writable_.contains(path);
   });
+  // A file goes only once the sender has removed it.
+  for (const auto& [path, record] : ledger_.files) {
+    if (is_partial_ || record.version.empty() || is_removed(path)) continue;
+    if (versions_.contains(path))
+      files_.try_emplace(path, describe(path));
+    else if (!disk_.read_version(path).empty())
+      files_.merge(observe_files(disk_, {path}));
+  }
   std::erase_if(seeds_, [this](const auto& entry) { return files_.contains(entry.first); });
   for (const Manifest* manifest : {&files_, &seeds_})
     for (const auto& [path, file] : *manifest)
@@ -266,10 +276,8 @@ Result<> SourceFiles::select(const compose::Project& project, std::vector<std::s
     unlisted_.insert(source);
     warnings.push_back("a restore will lack the sources of a build, because " + listed.error().message);
   }
-  // The ledger has the files that the tree has lost.
   std::erase_if(found, [this](const std::string& path) {
-    return !is_within(path, root_) || files_.contains(path) ||
-           (!is_partial_ && ledger_.files.contains(path)) || is_placeholder(path);
+    return !is_within(path, root_) || files_.contains(path) || is_removed(path) || is_placeholder(path);
   });
   files_.merge(observe_files(disk_, found));
   return {};
@@ -288,9 +296,7 @@ std::optional<std::vector<compose::SmallFile>> SourceFiles::read_small(const std
   if (!is_within(mount, root_) || is_large || (found.empty() && !disk_.read_version(mount).empty()))
     return std::nullopt;
   Manifest files = observe_files(disk_, found);
-  std::erase_if(files, [this](const auto& entry) {
-    return !files_.contains(entry.first) && !is_partial_ && ledger_.files.contains(entry.first);
-  });
+  std::erase_if(files, [this](const auto& entry) { return is_removed(entry.first); });
   for (const std::string& file : sent)
     if (is_written(file)) files[file] = describe(file);
   for (auto& [file, entry] : files)

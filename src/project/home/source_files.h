@@ -50,6 +50,8 @@ class SourceFiles {
   std::set<std::string> list_reachable(const std::string& path) const;
   ReleaseFile describe(const std::string& path) const;
   bool is_written(const std::string& path) const;
+  // Whether the ledger has the file, and the sender has it no longer, not even untracked.
+  bool is_removed(const std::string& path) const;
   void select_mounted(const std::string& source, bool is_writable, std::vector<std::string>& warnings);
   // Returns nullopt, and notes the file as needed, if the node lacks its content.
   std::optional<ByteSource> find_content(const std::string& path);
@@ -65,7 +67,7 @@ class SourceFiles {
   std::string root_;
   std::string prefix_;     // of the sender's paths that the root leaves out
   FileVersions versions_;  // of the tree
-  std::set<std::string> private_, large_, needed_, writable_, unlisted_;
+  std::set<std::string> private_, large_, untracked_, needed_, writable_, unlisted_;
   Manifest files_, seeds_;
   FileVersions named_;
 };

@@ -18,6 +18,7 @@ struct Tree {
       {};                                       // of links, and of small files that the home has asked for
   std::vector<std::string> private_files = {};  // Not everyone can read them.
   std::vector<std::string> large_files = {};    // They are too large for a config.
+  std::vector<std::string> untracked = {};      // files and directories that the sender has, but keeps
   // Set if the tree has only changes to the directory: the version from which each has started.
   std::optional<std::map<std::string, std::string>> bases = {};
 };
@@ -48,6 +49,7 @@ void fields(A& a, Tree& tree) {
   a("Contents", tree.contents);
   a.opt("PrivateFiles", tree.private_files);
   a.opt("LargeFiles", tree.large_files);
+  a.opt("Untracked", tree.untracked);
 }
 template <class A>
 void fields(A& a, Source& source) {

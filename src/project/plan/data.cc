@@ -171,7 +171,7 @@ class DataPlanner {
       TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
       TRY(const Storage coming, next && !old.has_data() ? examine(*next) : Storage());
       has_data |= mount.is_writable && (old.has_data() || coming.has_data());
-      TRYV(check_mount(service.name, earlier, target, old, next));
+      TRYV(check_mount(service.name, earlier, target, old, now));
     }
     for (const std::string& target : new_volumes)
       if (has_data && !borrows_mounts)
@@ -188,29 +188,43 @@ class DataPlanner {
   }
 
   // A directory that was emptied in its place is still the same, unlike the mount point of an absent disk.
+  bool is_replaced(const Earlier& earlier, const std::string& target, const Storage& old) const {
+    const FileStatus status = disk_.target_status(old.path);
+    if (!status.is_directory()) return false;
+    if (earlier.run && earlier.run->is_running()) return is_source_replaced(disk_, *earlier.run, target);
+    const auto& inodes = home_.ledger.inodes;
+    return inodes.contains(old.path) && inodes.at(old.path) != status.inode;
+  }
+
   bool has_vanished(const Earlier& earlier, const std::string& target, const Storage& old) const {
     if (old.has_data() || old.path.empty() || !earlier.project.empty()) return false;
     const auto is_sent = [this](const std::string& path) { return !release_.files.at(path).is_observed; };
     if (old.state == Storage::State::kAbsent)
       return std::ranges::none_of(list_below(release_.files, old.path), is_sent);
-    if (earlier.run && earlier.run->is_running()) return is_source_replaced(disk_, *earlier.run, target);
-    const auto& inodes = home_.ledger.inodes;
-    return inodes.contains(old.path) && inodes.at(old.path) != disk_.target_status(old.path).inode;
+    return is_replaced(earlier, target, old);
   }
 
   // The first row that applies decides.
   Result<> check_mount(const std::string& service, const Earlier& earlier, const std::string& target,
-                       const Storage& old, const Mount* now) {
+                       const Storage& old, const Mounts& mounts) {
     using enum ConsequenceKind;
+    const Mount* now = mounts.contains(target) ? &mounts.at(target) : nullptr;
     const Mount& mount = earlier.mounts.at(target);
     const bool is_same = now && now->source == mount.source;
     const bool had_data = old.has_data() || has_vanished(earlier, target, old);
     TRY(const Storage next, now ? examine(*now) : Storage());
     if (!now) {
-      if (had_data && !mounted_.contains(mount.source) && earlier.project.empty())
-        add(kAbandonsData, service, target, "it no longer mounts " + describe(mount));
+      const auto moved =
+          std::ranges::find(mounts, mount.source, [](const auto& entry) { return entry.second.source; });
+      if (had_data && earlier.project.empty())
+        add(moved == mounts.end() ? kAbandonsData : kChangesData, service, target,
+            moved == mounts.end() ? "it no longer mounts " + describe(mount)
+                                  : "it now mounts " + describe(mount) + " at " + moved->first);
+    } else if (next.has_data() && is_same) {
+      if (mount.is_writable && is_replaced(earlier, target, old))
+        add(kChangesData, service, target, mount.source + " was replaced by another directory", "other data");
     } else if (next.has_data()) {
-      const bool can_compare = !is_same && old.state == Storage::State::kFilled && !next.path.empty();
+      const bool can_compare = old.state == Storage::State::kFilled && !next.path.empty();
       if (can_compare && find_last_change(old.path) > find_last_change(next.path) + kFileTimeGranularity)
         add(kChangesData, service, target,
             fmt::format("{} is older than {}", describe(*now), describe(mount)), "older data");
@@ -250,7 +264,7 @@ class DataPlanner {
         add(ConsequenceKind::kAbandonsData, service, target,
             "a swarm service cannot keep its anonymous volume");
       else if (!now || now->source != mount.source) {
-        TRYV(check_mount(service, {earlier.mounts, earlier.run}, target, old, now));
+        TRYV(check_mount(service, {earlier.mounts, earlier.run}, target, old, data.mounts));
       } else if (old.state == Storage::State::kFilled && !is_pinned_here())
         add(ConsequenceKind::kAbandonsData, service, target,
             "its placement permits another node than the one that has " + mount.source);

@@ -15,8 +15,9 @@ FileVerdict judge_file(const ReleaseFile* wanted, const FileFacts& facts) {
   using enum FileVerdict;
   const bool is_absent = facts.on_disk.empty();
   // Another project may use a file outside the directory.
+  if (!wanted && (!facts.is_untouched || !facts.is_in_directory)) return kKeep;
   if (!wanted)
-    return facts.is_untouched && facts.record->is_written && facts.is_in_directory ? kWrite : kKeep;
+    return facts.record->is_written || (facts.record->is_sent && !facts.goes_back) ? kWrite : kKeep;
   if (wanted->is_seed) return is_absent ? kWrite : kKeep;
   if (facts.on_disk == wanted->version || facts.is_untouched) return kWrite;
   if (wanted->is_observed) return is_absent && facts.is_restored ? kWrite : kKeep;
@@ -159,6 +160,7 @@ class FilePlanner {
                           : read_file_facts(input_.store, earlier_, input_.goal.intent.named, path, found);
     facts.is_in_writable_mount = std::ranges::any_of(writable_, std::bind_front(is_within, path));
     facts.is_in_directory = is_within(path, release_.directory);
+    facts.goes_back = input_.goal.goes_back;
     facts.is_restored = input_.goal.restores_files;
     const FileVerdict verdict = judge_file(wanted, facts);
     const bool stays = verdict == FileVerdict::kKeep || verdict == FileVerdict::kWithhold;

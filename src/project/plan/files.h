@@ -17,6 +17,7 @@ struct FileFacts {
   std::optional<FileRecord> record = {};
   bool is_untouched = false;  // The disk has a version that a sender knows.
   bool is_named = false, is_in_writable_mount = false, is_in_directory = true, is_restored = false;
+  bool goes_back = false;
 };
 // `wanted` is null if the release lacks the file.
 FileVerdict judge_file(const ReleaseFile* wanted, const FileFacts& facts);

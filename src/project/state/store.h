@@ -9,6 +9,7 @@ struct FileRecord {
   std::string version =
       {};                   // the last one that Panal has written or was sent; empty: it has deleted the file
   bool is_written = false;  // Panal has created the file, and may delete it.
+  bool is_sent = false;     // It has come with the last release, so a sender may remove it. Not stored.
 };
 
 // A container outside the project that shares a namespace with `owner`, which is a container's name.

@@ -125,6 +125,10 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
   find_directory(preferred_directory, home);
   if (home.is_deployed && !is_elsewhere && !home.previous->is_resolved)
     complete_earlier_state(machine.disk, store, home);
+  if (home.previous && home.previous->is_resolved)
+    for (const auto& [path, file] : store.read_manifest(home.previous->manifest).value_or(Manifest()))
+      if (home.ledger.files.contains(path))
+        home.ledger.files.at(path).is_sent = !file.is_env && !file.is_observed;
   if (home.previous && !is_elsewhere)
     home.previous = relocate(std::move(*home.previous), home.directory, home.list_mounted_paths());
   if (home.is_deployed || !home.containers.empty()) return home;
@@ -134,23 +138,39 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
   return home;
 }
 
+static std::string read_main_file(const Release& release) {
+  const std::vector<std::string> files = release.list_compose_files();
+  const auto found = release.inputs.contents.find(files.empty() ? "" : files.front());
+  return found == release.inputs.contents.end() ? "" : found->second;
+}
+
+static bool has_same_sender(const Store& other, const Release& release, const std::string& copy) {
+  const HomeRelease last = copy.empty() ? HomeRelease() : other.read_last_release().value_or(HomeRelease());
+  const std::string earlier = decode_json<ReleaseOrigin>(last.origin).value_or(ReleaseOrigin()).copy;
+  if (earlier.empty() || split(earlier, ':').front() != split(copy, ':').front()) return false;
+  return earlier == copy ||
+         read_main_file(decode_json<Release>(last.content).value_or(Release())) == read_main_file(release);
+}
+
 Result<> find_predecessor(const Machine& machine, const Store& store, const Release& release,
-                          HomeState& home) {
+                          const std::string& copy, HomeState& home) {
   for (const Store& other : store.list_others()) {
     const std::string directory = other.read_directory().value_or("");
     const auto has_compose_file = [&](const std::string& path) {
       return machine.disk.exists(directory + path.substr(path.rfind('/')));
     };
-    if (directory.empty() || (directory != release.directory &&
-                              std::ranges::any_of(release.list_compose_files(), has_compose_file)))
+    const bool is_same_source = directory == release.directory || has_same_sender(other, release, copy);
+    if (directory.empty() ||
+        (!is_same_source && std::ranges::any_of(release.list_compose_files(), has_compose_file)))
       continue;
     TRY(HomeState found, survey_home(machine, other, {}));
-    if (found.directory != release.directory && !is_directory_gone(machine.disk, found)) continue;
+    if (!is_same_source && !is_directory_gone(machine.disk, found)) continue;
+    std::map<std::string, Container> runs;
     for (const ResolvedService& service : release.services)
-      if (const Container* run = found.find_last_run(service.name))
-        home.predecessor_runs[service.name] = *run;
-    if (home.predecessor_runs.empty()) continue;
+      if (const Container* run = found.find_last_run(service.name)) runs[service.name] = *run;
+    if (2 * runs.size() <= (is_same_source ? 0 : release.services.size())) continue;
     home.predecessor = other.project();
+    home.predecessor_runs = std::move(runs);
     break;
   }
   return {};

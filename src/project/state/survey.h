@@ -37,9 +37,10 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
                               bool is_elsewhere = false, const std::string& preferred_directory = "");
 // The engine creates the sources of mounts again, so only the Compose files show that a directory is there.
 bool is_directory_gone(const Disk& disk, const HomeState& home);
-// Looks for a project that has some of these services, and whose directory is gone or is this one.
+// Looks for a project with most of these services that has the same directory, or whose directory is gone, or
+// that was sent from `copy` or with the same Compose file from that machine. `copy` may be empty.
 Result<> find_predecessor(const Machine& machine, const Store& store, const Release& release,
-                          HomeState& home);
+                          const std::string& copy, HomeState& home);
 
 // Whether a mount may hold data of the project, unlike a socket or a directory of the system.
 bool may_hold_data(const Disk& disk, const Mount& mount, const std::string& root);

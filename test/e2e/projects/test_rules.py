@@ -96,6 +96,35 @@ class InputTest(RulesCase):
             laptop.deploy("-f", "compose.prod").check()
             self.assertEqual(self.read("echo $(hostname) $SIGNUPS"), f"host{version} {version}")
 
+    def test_a_file_goes_only_when_the_sender_removes_it(self):
+        def list_files(mount):
+            laptop.describe(web=service(volumes=[mount]))
+            laptop.deploy("--yes").check()
+            return self.read("ls /conf").split()
+
+        shop, laptop = self.copy(), self.copy(2)
+        for copy in (shop, laptop):
+            copy.describe(web=service(volumes=["./conf:/conf:ro"]))
+            copy.write("conf/adopted", "1")
+        shop.panal("compose", "up", "-d").check()
+        laptop.write("conf/key", "1")
+        self.assertEqual([list_files("./conf:/conf:ro"), list_files("./conf:/conf")], [["adopted", "key"]] * 2)
+        laptop.commit("compose.yaml", "conf/adopted")
+        self.assertEqual(list_files("./conf:/conf:ro"), ["adopted", "key"])
+        laptop.run("git", "rm", "-q", "conf/adopted").check()
+        self.assertEqual(list_files("./conf:/conf:ro"), ["key"])
+        self.panal("stack", "rollback", "shop").check()
+        self.assertEqual(self.read("ls /conf").split(), ["adopted", "key"])
+
+    def test_a_value_of_the_shell_does_not_silently_give_way_to_the_env_file(self):
+        shop = self.copy()
+        shop.describe(web=service(environment=["TAG=${TAG}"]))
+        shop.write(".env", "TAG=1")
+        shop.deploy(TAG="2").check()
+        self.assertFails(shop.deploy(), "variable TAG of a shell")
+        shop.write(".env", "TAG=3")
+        shop.deploy().check()
+
     def test_a_service_keeps_the_image_that_compose_last_ran(self):
         shop = self.copy()
         shop.describe(web=service(image="app"))
@@ -144,6 +173,29 @@ class DataTest(RulesCase):
         os.rename(shop.path("").rstrip("/"), self.manager.path("/home/user/store"))
         self.assertFails(self.copy(1, "/home/user/store").deploy("--yes"), "shop_data belongs to the project shop", "--abandon-data")
         self.assertEqual((runs(self.manager), containers(self.manager, "store")), (before, {}))
+
+    def test_another_user_of_the_data_does_not_hide_a_lost_mount(self):
+        shop = self.copy()
+        self.deploy_with_data(shop)
+        shop.describe(DATA, web=service(), backup=service(volumes=["data:/source:ro"]))
+        self.assertFails(shop.deploy("--yes"), "no longer mounts shop_data")
+        shop.describe(DATA, web=service(volumes=["data:/date"]))
+        self.assertFails(shop.deploy(), "now mounts shop_data at /date", "add --yes")
+
+    def test_a_sent_project_is_recognized_under_a_new_name(self):
+        laptop = self.copy(2)
+        self.deploy_with_data(laptop)
+        os.rename(laptop.path("").rstrip("/"), laptop.host.path("/home/user/store"))
+        self.assertFails(self.copy(2, "/home/user/store").deploy("--yes"), "shop_data belongs to the project shop")
+        self.copy(2).describe({**DATA, "name": "store"}, web=service(volumes=["data:/data"]))
+        self.assertFails(laptop.deploy("--yes"), "shop_data belongs to the project shop")
+
+    def test_one_common_service_does_not_make_a_renamed_project(self):
+        shop, photos = self.copy(), self.copy(1, "/home/user/photos")
+        self.deploy_with_data(shop)
+        shutil.rmtree(shop.path(""))
+        photos.describe(web=service(volumes=["./data:/data"]), thumbnails=service())
+        self.assertNotIn("shop", photos.deploy().check().err)
 
     def test_a_new_volume_of_the_image_may_hide_the_data(self):
         shop = self.copy()
