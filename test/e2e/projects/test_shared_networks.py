@@ -118,6 +118,8 @@ class SharedNetworkTest(ProjectCase):
         self.assertEqual(browser.deploy("vpn", **edit), "succeeded")
         for name in ("arr-p-1", "form-p-1"):
             self.assert_works(worker, name)
+        browser.check("restart", "vpn")
+        self.assert_works(worker)
         worker.docker("rm", "-f", "gluetun").check()
         self.panal("stack", "rollback", "vpn").check()
         self.assertEqual(advice(worker, "arr-p-1"), ["panal doctor"])
