@@ -9,6 +9,7 @@
 #include "base/path.h"
 #include "client/process.h"
 #include "project/machine/local_disk.h"
+#include "project/plan/files.h"
 
 namespace panal::deploy {
 
@@ -83,10 +84,15 @@ Result<> LocalCopy::list_tracked_files(const compose::ProjectLocation& location)
   for (const std::string& path : paths)
     if (!path.empty()) TRYV(add_file(path));
 
-  TRY(const std::string others, run_git(root_, {"ls-files", "-z", "--others", "--directory"}));
-  for (const std::string& path : split(others, '\0'))
-    if (!path.empty() && tree_.untracked.size() < project::kMaxSentFiles)
-      tree_.untracked.push_back(to_utf8(clean_path(path)));
+  TRY(const std::string others,
+      run_git(root_, {"ls-files", "-z", "--others", "--directory", "--no-empty-directory"}));
+  for (const std::string& path : split(others, '\0')) {
+    if (path.empty() || tree_.untracked.size() >= project::kMaxSentFiles) break;
+    // A large directory stands for its files.
+    const auto files = project::list_small_files(local_disk(), root_ + "/" + clean_path(path));
+    if (files.empty()) tree_.untracked.push_back(to_utf8(clean_path(path)));
+    for (const std::string& file : files) tree_.untracked.push_back(to_utf8(file.substr(root_.size() + 1)));
+  }
 
   tree_.is_git = true;
   tree_.repository = name_repository(root_);
