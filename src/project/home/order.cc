@@ -208,11 +208,12 @@ class OrderRunner {
     });
     for (const Guest& guest : plan_.guests)
       if (std::ranges::count(ledger_.guests, guest.id, &Guest::id) == 0) ledger_.guests.push_back(guest);
+    for (const auto& [reference, id] : plan_.tags) TRYV(machine_.engine.tag(id, reference));
+    TRYV(store_.write_ledger(ledger_));
+    // Until the ledger names the deployment, a repeated order must find the state that its plan was made for.
     const HomeRelease& applied = is_undo_ ? snapshot_.last : order_.release;
     if (order_.action != HomeAction::kReturn && !applied.content.empty())
       TRYV(store_.write_last_release(applied));
-    for (const auto& [reference, id] : plan_.tags) TRYV(machine_.engine.tag(id, reference));
-    TRYV(store_.write_ledger(ledger_));
     if (intent_) TRYV(store_.remove_intent(order_.action, order_.release));
     return finish_writes(machine_, store_, ledger_);
   }
