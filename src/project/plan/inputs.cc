@@ -24,11 +24,14 @@ bool has_unusable_mount_point(const PlanInput& input, const Plan& plan, const Co
   return std::ranges::any_of(container.sources, [&](const auto& entry) {
     if (!is_within(entry.second.source, input.goal.release.root)) return false;
     const std::string path = resolve_planned_links(input, plan, entry.second.source);
+    const auto read_link = std::bind_front(&Disk::read_link, &disk);
+    const bool loses_link = resolve_links(input.goal.release.root, path, read_link) != path;
     const FileStatus point = disk.status_in(container.writable_layer(), entry.first),
-                     source = disk.status(path);
+                     source = loses_link ? FileStatus() : disk.status(path);
     const bool changes = plan.files.contains(path) && plan.files.at(path).is_change();
     // An absent source would become a directory, so a running container is better off as it is.
-    if (!point.exists() || (!changes && !source.exists() && container.is_running())) return false;
+    const bool is_left_alone = !changes && !loses_link && !source.exists() && container.is_running();
+    if (!point.exists() || is_left_alone) return false;
     return point.is_directory() ==
            (changes ? !plan.files.at(path).after.empty() : source.exists() && !source.is_directory());
   });
@@ -82,11 +85,12 @@ class InputComparison {
     if (is_replaced && (is_writable(source) || !paths.contains(source))) add_unrecorded_change(source);
   }
 
-  // A reboot or Compose may have started the container since the ledger has recorded its inputs.
+  // A reboot or Compose may have started the container since the ledger has recorded its inputs, and a
+  // container has what it has written itself.
   bool has_started_with_replaced(const std::string& path) const {
     if (!running_ || !plan_.files.contains(path) || !plan_.files.at(path).is_change()) return false;
     const FileStatus status = disk_.status(disk_.exists(path) ? path : compose::parent_dir(path));
-    return status.exists() && status.modified <= running_->started;
+    return is_writable(path) || (status.exists() && status.modified <= running_->started);
   }
 
   void compare_file(const std::string& path, bool is_listed, bool is_mounted_by_name) {
