@@ -177,7 +177,8 @@ class FilePlanner {
   void record(const std::string& path, const ReleaseFile* wanted, const FileStep& step) {
     Ledger& ledger = plan_.ledger;
     if (!wanted && !step.is_change()) {
-      ledger.files.erase(path);
+      // The sender still has a file that an earlier release lacks.
+      if (!input_.goal.goes_back) ledger.files.erase(path);
     } else if (!wanted || (!wanted->is_seed && (step.is_change() || !wanted->is_observed))) {
       FileRecord& record = ledger.files[path];
       record.version = wanted ? wanted->version : "";
