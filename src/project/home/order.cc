@@ -23,6 +23,8 @@ bool is_listed(const std::vector<std::string>& names, const std::string& name) {
 //   undoes a deployment           what the node had when that began    as it was then
 //   rolls back, restores or       an earlier one, or the one that the  that from which the
 //   returns to the newer release  undo has replaced                    containers have last run
+//
+// A service that returns after an undo gets the directory that the deployment had given it.
 class OrderRunner {
  public:
   OrderRunner(const Machine& machine, const Order& order)
@@ -73,7 +75,11 @@ class OrderRunner {
       TRY(release.files, std::move(files));
     }
     goal_.keeps_other_files = is_manifest_lost_;
-    const std::string directory = order_.action == HomeAction::kDeploy ? release.directory : home_.directory;
+    const bool returns_from_undo =
+        order_.action == HomeAction::kReturn &&
+        store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment;
+    const std::string directory =
+        order_.action == HomeAction::kDeploy || returns_from_undo ? release.directory : home_.directory;
     goal_.release = relocate(std::move(release), directory, home_.list_mounted_paths());
     return {};
   }

@@ -32,7 +32,7 @@ JsonObject capture_endpoint(const Json& endpoint, const std::string& short_id) {
 class Capture {
  public:
   Capture(const Machine& machine, const HomeState& home, const Release& known, const Release& other)
-      : machine_(machine), releases_{&known, &other} {
+      : machine_(machine), home_(home), releases_{&known, &other} {
     for (const auto& [service, containers] : home.containers) ids_[service] = containers.front().id;
   }
 
@@ -60,6 +60,14 @@ class Capture {
     if (string_at(request, {"Hostname"}) == short_id || shares_network) body.erase("Hostname");
     if (shares_network) body.erase("ExposedPorts");
     body.erase("MacAddress");
+    // Compose may have left it with the labels of a former directory. A new container's say where the project
+    // is.
+    if (container.directory != home_.directory) {
+      JsonObject& labels = edit_object(request, {"Labels"});
+      labels[compose::label::kWorkingDir] = home_.directory;
+      labels[compose::label::kConfigFiles] = join(home_.compose_files, ",");
+      labels[compose::label::kEnvFiles] = join(home_.env_files, ",");
+    }
     for (const auto& [network, endpoint] : object_at(container.inspected, {"NetworkSettings", "Networks"}))
       edit_object(request, {"NetworkingConfig", "EndpointsConfig"})[network] =
           capture_endpoint(endpoint, short_id);
@@ -122,6 +130,7 @@ class Capture {
   }
 
   const Machine& machine_;
+  const HomeState& home_;
   const std::array<const Release*, 2> releases_;
   OwnerIds ids_;
 };

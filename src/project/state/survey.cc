@@ -160,15 +160,21 @@ Result<> find_predecessor(const Machine& machine, const Store& store, const Rele
       return machine.disk.exists(directory + path.substr(path.rfind('/')));
     };
     const bool is_same_source = directory == release.directory || has_same_sender(other, release, copy);
-    if (directory.empty() ||
-        (!is_same_source && std::ranges::any_of(release.list_compose_files(), has_compose_file)))
-      continue;
+    const auto has_run_elsewhere = [&directory](const auto& entry) {
+      return Container::decode(parse_request(entry.second)).directory != directory;
+    };
+    const bool is_in_its_place =
+        !is_same_source && std::ranges::any_of(release.list_compose_files(), has_compose_file) &&
+        std::ranges::none_of(other.read_last_runs().value_or(std::map<std::string, std::string>()),
+                             has_run_elsewhere);
+    if (directory.empty() || is_in_its_place) continue;
     TRY(HomeState found, survey_home(machine, other, {}));
-    if (!is_same_source && !is_directory_gone(machine.disk, found)) continue;
+    const bool is_beside = is_same_source || found.directory == release.directory;
+    if (!is_beside && !is_directory_gone(machine.disk, found)) continue;
     std::map<std::string, Container> runs;
     for (const ResolvedService& service : release.services)
       if (const Container* run = found.find_last_run(service.name)) runs[service.name] = *run;
-    if (2 * runs.size() <= (is_same_source ? 0 : release.services.size())) continue;
+    if (2 * runs.size() <= (is_beside ? 0 : release.services.size())) continue;
     home.predecessor = other.project();
     home.predecessor_runs = std::move(runs);
     break;
