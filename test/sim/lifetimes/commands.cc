@@ -49,9 +49,9 @@ Outcome Commands::run(const DeployCommand& command) {
     if (world_.random.chance(0.6) && !was_disturbed) check_next_plan(world_, leader_, trial);
   }
   if (outcome.ending == Ending::kRefused || trial.has_applied()) return outcome;
-  if (outcome.ending == Ending::kUndone)
-    for (const auto& [path, text] : before.files)
-      if (before.is_edited(path)) world_.disk.written.erase(path);
+  for (const auto& [path, text] : before.files)
+    if (before.is_edited(path) && after.text(path) == text) world_.disk.written.erase(path);
+  if (!outcome.returned.empty()) world_.directory = outcome.plan.directory;
   // What an undo has left down has not run since the state that it has returned to.
   for (const auto& [service, run] : std::map(workloads.last_runs)) {
     const SimContainer* container = world_.engine.find_service(command.project, service);
@@ -63,7 +63,7 @@ Outcome Commands::run(const DeployCommand& command) {
     if (!is_row_anywhere(world_, restored.newest_row)) restored.newest_row = 0;
   }
   // The containers of a renamed directory stay with their data.
-  if (!before.has_compose_file && !after.containers.empty() &&
+  if (outcome.returned.empty() && !before.has_compose_file && !after.containers.empty() &&
       after.containers.begin()->second.started != WallTime())
     world_.directory =
         string_at(after.containers.begin()->second.config, {"Labels", compose::label::kWorkingDir});

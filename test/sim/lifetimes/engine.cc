@@ -283,10 +283,13 @@ void MemoryEngine::stop_container(SimContainer& container) {
 }
 
 Result<> MemoryEngine::stop(const compose::Project&, const std::vector<project::Container>& stopped) {
-  for (const project::Container& listed : stopped) {
-    TRYV(host_.step());
-    if (SimContainer* container = find_container(listed.id)) stop_container(*container);
-  }
+  for (const bool has_owner : {true, false})
+    for (const project::Container& listed : stopped)
+      if (SimContainer* container = find_container(listed.id);
+          container && container->owner_id().empty() != has_owner) {
+        TRYV(host_.step());
+        stop_container(*container);
+      }
   return {};
 }
 

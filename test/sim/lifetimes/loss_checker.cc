@@ -97,8 +97,7 @@ void LossChecker::check_inputs(const Trial& trial, SimContainer& container) {
     if (trial.before.text(path) == trial.after.text(path) && now.contains(kSettingsTarget))
       container.read[kSettingsTarget] = now[kSettingsTarget];
   }
-  // An adoption restarts nothing, and says so.
-  if (!trial.was_deployed && trial.has_warned_of(container.name)) container.read = now;
+
   world_.expect(container.read == now, subject + " runs with files that have changed");
   const SimContainer* before = trial.before.find(container.service);
   if (!before || before->id != container.id || before->read == now || !before->runs()) return;
@@ -230,6 +229,12 @@ void LossChecker::check(const Trial& trial) {
   if (!trial.was_disturbed)
     for (const ServiceRun& start : world_.engine.workloads.starts) check_data(trial, start);
   check_edits(trial);
+  for (const auto& [path, text] : trial.after.files)
+    if (trial.command.target && trial.before.text(path) != text) sent_.insert(text);
+  // An adoption restarts nothing, and says so.
+  for (SimContainer& container : world_.engine.containers)
+    if (!trial.was_deployed && trial.has_warned_of("since " + container.name))
+      container.read = world_.engine.workloads.read_files(container);
   if (!trial.has_applied()) {
     env_.clear();
     return;

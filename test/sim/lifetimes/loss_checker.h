@@ -38,7 +38,7 @@ class LossChecker {
   void follow_token(const Trial& trial);
 
   World& world_;
-  std::set<std::string> sent_;  // the contents that some sender has had
+  std::set<std::string> sent_;  // the contents that a sender or a revision has had
   std::string token_;           // from --env
   Texts tokens_;                // by the content of a release
   std::string env_;             // the content of .env at the last deployment
