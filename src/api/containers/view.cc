@@ -196,7 +196,8 @@ Json container_last_run(const Container& c) {
   JsonObject labels;
   for (const auto& [key, value] : c.config.labels)
     if (key.starts_with(kComposeLabelPrefix)) labels[key] = value;
-  return JsonObject{{"Image", shown_image_id(c)},
+  return JsonObject{{"Created", rfc3339(c.created)},
+                    {"Image", shown_image_id(c)},
                     {"Config", JsonObject{{"Image", c.config.image}, {"Labels", std::move(labels)}}},
                     {"Mounts", mounts_json(c)},
                     {"State", JsonObject{{"StartedAt", rfc3339(c.state.started_at)}}}};

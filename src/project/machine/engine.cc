@@ -52,7 +52,8 @@ std::string Container::encode_last_run() const {
   JsonObject labels;
   for (const auto& [key, value] : object_at(inspected, {"Config", "Labels"}))
     if (key.starts_with(compose::label::kPrefix)) labels[key] = value;
-  return dump(JsonObject{{"Image", image_id},
+  return dump(JsonObject{{"Created", rfc3339(created)},
+                         {"Image", image_id},
                          {"Config", JsonObject{{"Image", image}, {"Labels", std::move(labels)}}},
                          {"Mounts", array_at(inspected, {"Mounts"})},
                          {"State", JsonObject{{"StartedAt", rfc3339(started)}}}});
