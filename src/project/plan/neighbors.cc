@@ -91,7 +91,8 @@ class NeighborPlanner {
     return {};
   }
 
-  // Returns the names that the interrupted containers have afterwards, by ID. A removed one has none.
+  // Returns the names that the interrupted containers have afterwards, by ID. One that does not run then has
+  // none.
   std::map<std::string, std::string> list_interrupted() const {
     std::map<std::string, std::string> names;
     for (const ResolvedService& service : input_.goal.release.services) {
@@ -101,6 +102,9 @@ class NeighborPlanner {
       for (const Container* container : step.remove) names[container->id];
       for (const Container* container : step.keep)
         if (step.stops || (step.change && !container->is_running())) names[container->id] = container->name;
+      if (std::ranges::count(input_.goal.stopped, service.name) == 0) continue;
+      for (const auto* containers : {&step.recreate, &step.keep})
+        for (const Container* container : *containers) names[container->id].clear();
     }
     for (const std::string& service : input_.goal.obsolete)
       if (input_.home.containers.contains(service))
@@ -142,7 +146,7 @@ class NeighborPlanner {
           if (owner->second.empty())
             plan_.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
                                           fmt::format("The container {} loses its {}, because the container "
-                                                      "that it shares that with is removed.",
+                                                      "that it shares that with is stopped or removed.",
                                                       guest.name, kind.name)});
           else
             plan_.guests.push_back({guest.id, guest.name, owner->second});
