@@ -92,8 +92,10 @@ void Commands::restore() {
   world_.note("restore the backup");
   for (const auto& [path, text] : backup_->files)
     if (is_within(path, backup_->directory) && world_.disk.read_link(path).empty() &&
-        name_of_file(path) != "shared")
+        name_of_file(path) != "shared") {
+      if (world_.disk.text(path) != text) world_.disk.written.erase(path);
       world_.disk.put(path, text);
+    }
   compose_down(world_);
   (void)compose_up(world_, backup_->directory);  // The order starts what this has not.
   const auto is_same = [this](const HomeRelease& kept) { return kept.content == backup_->release.content; };

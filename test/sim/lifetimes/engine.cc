@@ -227,7 +227,9 @@ void MemoryEngine::record_last_run(const SimContainer& container) {
   const std::string path = directory + "/last-run/" + container.service + ".json";
   const Json earlier = parse_json(disk_.text(path)).value_or(nullptr), now = container.inspect();
   if (parse_rfc3339(string_at(earlier, {"State", "StartedAt"})) > container.started) return;
-  JsonObject run{{"Image", container.image.id}, {"Mounts", array_at(now, {"Mounts"})}};
+  JsonObject run{{"Created", rfc3339(container.created)},
+                 {"Image", container.image.id},
+                 {"Mounts", array_at(now, {"Mounts"})}};
   run["Config"] = JsonObject{{"Image", string_at(now, {"Config", "Image"})},
                              {"Labels", object_at(now, {"Config", "Labels"})}};
   run["State"].emplace_object()["StartedAt"] = rfc3339(container.started);

@@ -26,8 +26,11 @@ void LossChecker::check_data(const Trial& trial, const ServiceRun& start) {
   if (!trial.was_deployed && !trial.before.find(start.service) &&
       !trial.before.with_data_in_place.contains(start.service))
     return;
-  // The person has chosen this copy after a refusal that has named both.
-  if (!trial.command.chosen_directory.empty() && !start.rows.empty()) return;
+  // The person has chosen this copy after a refusal that has named both, or has given it newer times.
+  if (!start.rows.empty() && (!trial.command.chosen_directory.empty() || start.modified > last.modified))
+    return;
+  // A project of another name that has no such mount does not look like the same one.
+  if (trial.command.project != kProjectName && !start.mounts.contains(start.image.data_path)) return;
   const bool abandons = trial.has_accepted(ConsequenceKind::kAbandonsData, start.service + ":"),
              changes = trial.has_accepted(ConsequenceKind::kChangesData, start.service + ":");
   const std::string failure = fmt::format("service {} has started without row {}, on '{}'", start.service,

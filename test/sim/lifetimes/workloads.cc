@@ -84,6 +84,7 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
   ServiceRun run{container.service, string_at(container.config, {"Image"}), image, container.mounts,
                  read(kRowsFile)};
   run.read = container.read;
+  if (!run.rows.empty()) run.modified = data->children.at(kRowsFile)->status.modified;
   for (const std::string& row : split(run.rows, ','))
     run.newest_row = static_cast<int>(parse_int(row).value_or(run.newest_row));
   run.has_crashed = image.is_broken || parse_int(read(kFormatFile)).value_or(0) > image.format;
@@ -116,6 +117,7 @@ void Workloads::write_row(const SimContainer& container) {
   if (!file) file = disk_.make_inode(project::FileType::kRegular, directory);
   disk_.overwrite(*file, (file->content.empty() ? "," : file->content) + std::to_string(++last_row_) + ",");
   last_runs[container.service].newest_row = last_row_;
+  last_runs[container.service].modified = file->status.modified;
 }
 
 }  // namespace panal::lifetime_sim

@@ -51,6 +51,7 @@ struct ServiceRun {
   int newest_row = 0;     // 0: it has no data
   Texts read = {};
   bool has_crashed = false;
+  WallTime modified = {};  // the time of the file with its rows
 };
 
 class Workloads {
