@@ -1,8 +1,7 @@
 // The node keeps what the revisions need, and nothing else.
 //
 // - It has the files and images of every kept revision, and a rollback gives each service the variables and
-// the
-//   image that it had in that revision.
+//   the image that it had in that revision.
 // - After a deployment, it has no content that no kept revision, undo or waiting deployment needs.
 // - A removal leaves no container and no content.
 #pragma once

@@ -1,17 +1,14 @@
 // Nothing is lost without a consequence that the person has accepted.
 //
 // - A service starts with the newest row that it has written, and --yes alone never starts it empty while
-// that
-//   row exists. The exceptions are a copy that the person has chosen or that has newer times, a renamed
+//   that row exists. The exceptions are a copy that the person has chosen or that has newer times, a renamed
 //   project without that mount, a removed project whose data is not in its place, and an image that switches
 //   between two mounts of its Compose file.
 // - An unchanged image reference keeps its image unless the command pulls or rolls back.
 // - A file that only the node has is replaced only with a saved copy, and a network that was connected by
-// hand
-//   stays.
+//   hand stays.
 // - The containers run what the sender has: its Compose file, variables, mounts and files, in the directory
-// from
-//   which the project has last run. None keeps files that have changed, or a namespace that has gone.
+//   from which the project has last run. None keeps files that have changed, or a namespace that has gone.
 #pragma once
 #include "sim/lifetimes/facts.h"
 

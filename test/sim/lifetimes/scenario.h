@@ -5,18 +5,16 @@
 // containers write rows. A seed draws:
 //
 // - The project: a server that is pulled or built, a database, and a worker that may share its network. Data
-// is
-//   in volumes, in the directory, below `~` or on a second disk. Files are mounted read-only, writable or
+//   is in volumes, in the directory, below `~` or on a second disk. Files are mounted read-only, writable or
 //   through a link. Compose may have started it, also inside another tool's volume.
 // - Commands: deployments at home, from a laptop with and without Git, from a followed repository and from
-// the
-//   browser, with --pull, --env or --directory; rollbacks; a removal; the restore of a backup. The person
+//   the browser, with --pull, --env or --directory; rollbacks; a removal; the restore of a backup. The person
 //   agrees, declines, or passes only --yes.
 // - By hand: edits; `compose up`, `pull`, `stop`, `down` and `down -v`; a network; another project in the
 //   database's namespace; a copied, renamed or deleted directory; a prune.
 // - Faults: broken and missing images; a database that converts or moves its data; a reboot; a second disk
-// that
-//   is absent or full; containers that are replaced during a build; an order that is killed and repeated.
+//   that is absent or full; containers that are replaced during a build; an order that is killed and
+//   repeated.
 //
 // It omits swarm services, replicas, jobs, hooks, inline configs and a move to another node. The invariants
 // are in plan_checker.h, loss_checker.h and history_checker.h.
