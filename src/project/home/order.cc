@@ -135,7 +135,7 @@ class OrderRunner {
 
   Result<> take_snapshot(const HomeRelease& last) {
     std::set<std::string> names;
-    snapshot_ = {.deployment = order_.deployment, .last = last};
+    snapshot_ = {.deployment = order_.deployment, .last = last, .was_deployed = home_.is_deployed};
     for (const auto& [service, containers] : home_.containers) {
       if (!goal_.release.find(service) && !is_listed(goal_.obsolete, service)) continue;
       names.insert(service);
@@ -188,11 +188,12 @@ class OrderRunner {
 
   Result<> plan_and_write_files(const HomeRelease& last) {
     TRY(const Fd files_lock, store_.lock_files(goal_.release.root));
+    const bool deploys = order_.action == HomeAction::kDeploy;
+    if (deploys) snapshot_ = store_.read_snapshot().value_or(Snapshot());
+    const bool has_begun = deploys && snapshot_.deployment == order_.deployment;
+    if (has_begun) home_.is_deployed = snapshot_.was_deployed;
     TRY(plan_, make_plan(machine_, store_, home_, goal_));
-    if (order_.action == HomeAction::kDeploy) {
-      snapshot_ = store_.read_snapshot().value_or(Snapshot());
-      if (snapshot_.deployment != order_.deployment) TRYV(take_snapshot(last));
-    }
+    if (deploys && !has_begun) TRYV(take_snapshot(last));
     TRYV(check_plan());
     TRYV(prepare_writes(machine_, store_, goal_.release, plan_));
 

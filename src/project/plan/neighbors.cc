@@ -91,8 +91,7 @@ class NeighborPlanner {
     return {};
   }
 
-  // Returns the names that the interrupted containers have afterwards, by ID. One that does not run then has
-  // none.
+  // Returns the names under which the interrupted containers run again, by ID, or empty ones.
   std::map<std::string, std::string> list_interrupted() const {
     std::map<std::string, std::string> names;
     for (const ResolvedService& service : input_.goal.release.services) {

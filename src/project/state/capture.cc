@@ -60,8 +60,7 @@ class Capture {
     if (string_at(request, {"Hostname"}) == short_id || shares_network) body.erase("Hostname");
     if (shares_network) body.erase("ExposedPorts");
     body.erase("MacAddress");
-    // Compose may have left it with the labels of a former directory. A new container's say where the project
-    // is.
+    // The labels of a former directory would move the project back there.
     if (container.directory != home_.directory) {
       JsonObject& labels = edit_object(request, {"Labels"});
       labels[compose::label::kWorkingDir] = home_.directory;

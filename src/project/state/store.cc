@@ -61,6 +61,7 @@ void fields(A& a, Snapshot& snapshot) {
   a("Records", snapshot.records);
   a("LastRuns", snapshot.last_runs);
   a("Last", snapshot.last);
+  a("WasDeployed", snapshot.was_deployed);
 }
 
 template <class T>

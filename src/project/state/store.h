@@ -56,6 +56,7 @@ struct Snapshot {
   std::map<std::string, FileRecord> records = {};
   std::map<std::string, std::string> last_runs = {};  // as they are stored, by service
   HomeRelease last = {};
+  bool was_deployed = true;  // Otherwise, the deployment adopts the containers.
 };
 
 class Store {
