@@ -138,18 +138,18 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
   return home;
 }
 
-static std::string read_main_file(const Release& release) {
-  const std::vector<std::string> files = release.list_compose_files();
-  const auto found = release.inputs.contents.find(files.empty() ? "" : files.front());
-  return found == release.inputs.contents.end() ? "" : found->second;
+static std::multiset<std::string> list_loaded_contents(const Release& release) {
+  std::multiset<std::string> contents;
+  for (const auto& [path, content] : release.inputs.contents) contents.insert(content);
+  return contents;
 }
 
 static bool has_same_sender(const Store& other, const Release& release, const std::string& copy) {
   const HomeRelease last = copy.empty() ? HomeRelease() : other.read_last_release().value_or(HomeRelease());
   const std::string earlier = decode_json<ReleaseOrigin>(last.origin).value_or(ReleaseOrigin()).copy;
   if (earlier.empty() || split(earlier, ':').front() != split(copy, ':').front()) return false;
-  return earlier == copy ||
-         read_main_file(decode_json<Release>(last.content).value_or(Release())) == read_main_file(release);
+  return earlier == copy || list_loaded_contents(decode_json<Release>(last.content).value_or(Release())) ==
+                                list_loaded_contents(release);
 }
 
 Result<> find_predecessor(const Machine& machine, const Store& store, const Release& release,

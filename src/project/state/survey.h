@@ -38,7 +38,7 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
 // The engine creates the sources of mounts again, so only the Compose files show that a directory is there.
 bool is_directory_gone(const Disk& disk, const HomeState& home);
 // Looks for a project with most of these services that has the same directory, or whose directory is gone, or
-// that was sent from `copy` or with the same Compose file from that machine. `copy` may be empty.
+// that was sent from `copy` or with the same Compose and env files from that machine. `copy` may be empty.
 Result<> find_predecessor(const Machine& machine, const Store& store, const Release& release,
                           const std::string& copy, HomeState& home);
 
