@@ -178,7 +178,8 @@ Result<std::vector<std::string>> LocalCopy::add_contents(const std::vector<std::
     if (tree_.contents.contains(digest) || !remaining.emplace(digest, path).second) continue;
     const size_t size = local_disk().status(root_ + "/" + path).size;
     bytes += size;
-    if (counted_.insert(digest).second && (sent_bytes_ += size) > project::kMaxSentBytes)
+    if (counted_.insert(digest).second) sent_bytes_ += size;
+    if (sent_bytes_ > project::kMaxSentBytes)
       return fail(Code::kTooLarge,
                   fmt::format("the files that the project mounts and builds from exceed {} MiB, at {}",
                               project::kMaxSentBytes >> 20, path));

@@ -11,6 +11,7 @@ static constexpr size_t kMaxListedFileChanges = 20;
 
 std::vector<std::string> format_places(const compose::ProjectPlaces& places, const std::string& node) {
   std::vector<std::string> lines;
+  lines.reserve(places.services.size());
   size_t width = 0;
   for (const auto& [name, place] : places.services) width = std::max(width, name.size());
   for (const auto& [name, place] : places.services)

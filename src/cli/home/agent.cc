@@ -49,7 +49,8 @@ Result<std::string> receive_contents(const project::Machine& machine) {
   for (std::string line = read_line(); !line.empty(); line = read_line()) {
     const std::vector<std::string> words = split(line, ' ');
     size_t left = static_cast<size_t>(parse_int(words.back()).value_or(-1));
-    if (left > project::kMaxFileBytes || (total += left) > project::kMaxSentBytes)
+    total += left;
+    if (left > project::kMaxFileBytes || total > project::kMaxSentBytes)
       return fail(Code::kTooLarge, "the files exceed the limit");
     TRYV(store.add_content(words.front(), [&](const project::ByteSink& sink) -> Result<> {
       for (size_t size = 0; (size = std::fread(buffer.data(), 1, std::min(left, buffer.size()), stdin)) > 0;

@@ -103,7 +103,8 @@ Result<JsonObject> run_operation(const compose::Context& ctx, const project::Mac
   const project::Store store(machine, request.project);
   if (request.action == ProjectAction::kRemove) {
     // A new project of that name then finds the variables, and the daemon records where the data is.
-    TRY(const Fd lock, store.lock());
+    // An order may hold the lock for as long as it waits for a dependency, and only the removal ends that.
+    TRY(const Fd pin, store.pin_content());
     if (request.current.content.empty()) return remove_compose_project(ctx, request.project);
     TRYV(store.write_last_release(request.current));
     return JsonObject();

@@ -169,9 +169,8 @@ Result<std::string> ContainerSteps::create(const ResolvedService& service, int n
   if (replaced)
     edit_object(request["Labels"], {})[compose::label::kReplaces] =
         service.name + "-" + std::to_string(number);
-  TRY(const std::string id,
-      engine_.create_container(request, replaced ? name_temporarily(replaced->id, name) : name,
-                               service.platform));
+  TRY(std::string id, engine_.create_container(
+                          request, replaced ? name_temporarily(replaced->id, name) : name, service.platform));
   if (!service.files.empty()) TRYV(engine_.inject(id, decode_injected_files(service)));
   if (replaced) {
     TRYV(engine_.stop(lifecycle_, {*replaced}));

@@ -133,6 +133,7 @@ class NeighborPlanner {
     std::map<std::string, std::string> owners = list_interrupted(), seen = owners;
     while (!owners.empty()) {
       std::vector<std::string> ids;
+      ids.reserve(owners.size());
       for (const auto& [id, name] : owners) ids.push_back(id);
       TRY(const std::vector<Container> found, engine_.find("panal.joins", ids));
       std::map<std::string, std::string> next;

@@ -1,5 +1,5 @@
 // What a node keeps below its data root about a project whose home it is. Later releases must keep reading
-// it. Only the process that holds the lock changes the ledger, the snapshot and the last release.
+// it. Only the process that holds the lock changes the ledger and the snapshot.
 #pragma once
 #include "project/model/messages.h"
 

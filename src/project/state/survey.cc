@@ -46,6 +46,7 @@ bool may_hold_data(const Disk& disk, const Mount& mount, const std::string& root
 
 Result<bool> has_remaining_data(const Machine& machine, const HomeState& home) {
   std::vector<Mounts> all;
+  all.reserve(home.last_runs.size());
   for (const auto& [service, record] : home.last_runs) all.push_back(record.sources);
   if (home.previous) {
     for (const ResolvedService& service : home.previous->services)

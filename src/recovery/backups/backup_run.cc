@@ -51,6 +51,7 @@ class BackupRun {
     plan_ = plan_backup(store, nodes, previous);
     plan_.manifest.time = time;
     std::vector<HomeReleases> releases;  // as in the swarm's state, by the index of the node
+    releases.reserve(plan_.manifest.nodes.size());
     for (const BackupNode& node : plan_.manifest.nodes)
       releases.push_back(store ? list_home_releases(*store, node) : HomeReleases());
     plan_.manifest.sequence = backups.empty() ? 1 : backups.back().sequence + 1;

@@ -100,6 +100,14 @@ class AtHomeTest(ProjectCase):
         self.panal("stack", "cancel", "shop").check()
         until(lambda: commands(self.manager) == {"shop-web-1": "sleep 999"}, "the previous release runs")
 
+    def test_a_removal_ends_a_deployment_that_waits_for_a_dependency(self):
+        shop = self.copy()
+        shop.describe(db=service(healthcheck={"test": "false", "start_period": "1h"}), web=service(depends_on={"db": {"condition": "service_healthy"}}))
+        shop.run("sh", "-c", f"{PANAL} deploy > /dev/null 2>&1 &").check()
+        until(lambda: "shop-db-1" in runs(self.manager), "the dependency runs")
+        self.panal("stack", "rm", "shop").check()
+        self.assertEqual(containers(self.manager), {})
+
     def test_going_back_runs_no_migration_and_keeps_a_database_that_it_cannot_downgrade(self):
         def describe(version, web="sleep 999"):
             db = service(f"[ $$(cat /data/version || echo 0) -le {version} ] && echo {version} > /data/version && sleep 99{version}", volumes=["data:/data"])

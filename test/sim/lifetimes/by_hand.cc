@@ -78,6 +78,7 @@ void prune_system(World& world) {
     if (!container.runs()) CHECK(engine.remove(Resource::kContainer, container.id));
   (void)engine.remove(Resource::kNetwork, kProjectName + "_default");  // It stays if it is used.
   std::vector<std::string> ids;
+  ids.reserve(engine.images.size());
   for (const auto& [id, image] : engine.images) ids.push_back(id);
   CHECK(engine.release_images(ids));
 }
