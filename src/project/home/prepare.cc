@@ -178,11 +178,14 @@ class Resolver {
 
   // Another Compose file may use the same project name.
   void find_obsolete_services() {
+    const PathMove move(home_.directory, home_.directory, release_.directory);
+    const auto is_loaded = [&](const std::string& path) {
+      return std::ranges::count(project_.files, path) + std::ranges::count(project_.files, move(path)) > 0;
+    };
     for (const auto& [name, containers] : home_.containers) {
       const std::vector<std::string>& files = containers.front().compose_files;
       const bool is_own = request_.current.find(name) || project_.find_service(name) ||
-                          (!project_.defines_service(name) &&
-                           std::ranges::find_first_of(files, project_.files) != files.end());
+                          (!project_.defines_service(name) && std::ranges::any_of(files, is_loaded));
       if (is_own && !release_.find(name))
         goal_.obsolete.push_back(name);
       else if (!is_own && !project_.defines_service(name))
