@@ -281,6 +281,7 @@ class OrderRunner {
       return image && (image->is_null() || !is_own);
     });
     for (const auto& [reference, id] : snapshot_.tags) std::erase(ids, id);
+    for (const std::string& id : intent_->images) std::erase(ids, id);
     if (!ids.empty()) (void)machine_.engine.release_images(ids);
     (void)store_.write_ledger(ledger_);
   }

@@ -171,6 +171,7 @@ class Resolver {
     if (source_.tree) origin = source_.tree->origin;
     origin.commit = source_.commit;
     origin.manifest = release_.manifest;
+    for (const HomeService& service : out_.release.services) origin.images.push_back(service.image_id);
     out_.release.content = encode_json(release_);
     out_.release.origin = encode_json(origin);
     return {};

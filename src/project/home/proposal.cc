@@ -123,6 +123,8 @@ Result<> find_present(const Machine& machine, const Store& store, const HomeStat
   }
   ReleaseOrigin origin = decode_json<ReleaseOrigin>(reference.origin).value_or(ReleaseOrigin());
   origin.manifest = present.manifest;
+  origin.images.clear();
+  for (const HomeService& service : out.present->services) origin.images.push_back(service.image_id);
   out.present->content = encode_json(present);
   out.present->origin = encode_json(origin);
   return {};
@@ -137,7 +139,10 @@ Result<> leave_intent(const Store& store, HomeAction action, const PrepareReques
   origins.push_back(out.release.origin);
   if (out.present) origins.push_back(out.present->origin);
   for (const std::string& text : origins)
-    if (const auto origin = decode_json<ReleaseOrigin>(text)) intent.manifests.push_back(origin->manifest);
+    if (const auto origin = decode_json<ReleaseOrigin>(text)) {
+      intent.manifests.push_back(origin->manifest);
+      intent.images.insert(intent.images.end(), origin->images.begin(), origin->images.end());
+    }
   return store.write_intent(action, out.release, intent);
 }
 

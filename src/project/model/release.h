@@ -75,8 +75,9 @@ struct Release {
 struct ReleaseOrigin {
   std::string copy = {};  // the host and the directory
   std::string commit = {};
-  int64_t time = 0;           // of its last change, in Unix seconds
-  std::string manifest = {};  // as in Release
+  int64_t time = 0;                      // of its last change, in Unix seconds
+  std::string manifest = {};             // as in Release
+  std::vector<std::string> images = {};  // the IDs of those of its services
 };
 
 // Gives the paths that files have once a project's directory has become another one.
@@ -164,6 +165,7 @@ void fields(A& a, ReleaseOrigin& origin) {
   a.opt("Commit", origin.commit);
   a("Time", origin.time);
   a.opt("Manifest", origin.manifest);
+  a.opt("Images", origin.images);
 }
 
 }  // namespace panal::project

@@ -51,6 +51,7 @@ void fields(A& a, Intent& intent) {
   a("Seeds", intent.seeds);
   a("Tags", intent.tags);
   a("Manifests", intent.manifests);
+  a.opt("Images", intent.images);
 }
 template <class A>
 void fields(A& a, Snapshot& snapshot) {

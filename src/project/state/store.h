@@ -45,6 +45,7 @@ struct Intent {
   Manifest seeds = {};
   std::map<std::string, std::string> tags = {};  // the IDs that it has built or pulled, by reference
   std::vector<std::string> manifests = {};       // of all releases that must remain usable
+  std::vector<std::string> images = {};          // their IDs, likewise
 };
 
 // What the node had when a deployment began, for its undo.

@@ -227,6 +227,24 @@ class DataTest(RulesCase):
         self.assertEqual(self.read("echo $PASSWORD"), "secret")
 
 
+class GrowthTest(RulesCase):
+    def test_images_and_copies_go_with_their_revisions(self):
+        def count():
+            content = self.manager.data_root + "/project-state/shop/content"
+            return len(self.manager.api("GET", "/images/json").expect().json), len(os.listdir(content))
+
+        laptop, counts = self.copy(2), []
+        laptop.describe(web=service(image="app", build="."))
+        self.addCleanup(self.docker, "rmi", "-f", "app")
+        for version in range(16):
+            laptop.write("Dockerfile", f"FROM alpine\nENV VERSION={version}\n")
+            laptop.deploy().check()
+            counts.append(count())
+        self.assertEqual(counts[-1], counts[-3], counts)
+        self.panal("stack", "rollback", "shop", "8").check()
+        self.assertEqual(self.read("echo $VERSION"), "7")
+
+
 class FollowedTest(GitCase):
     def test_a_tilde_is_the_home_of_the_person_who_set_the_source_up(self):
         ana = Copy(self.manager, "/home/ana")
