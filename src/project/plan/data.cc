@@ -229,7 +229,9 @@ class DataPlanner {
         add(kChangesData, service, target,
             fmt::format("{} is older than {}", describe(*now), describe(mount)), "older data");
     } else if (had_data) {
-      add(mount.is_writable ? kAbandonsData : kChangesData, service, target,
+      // Deleting the data of a removed project is the usual way to start afresh.
+      const bool is_reset = !old.has_data() && !home_.is_deployed && home_.containers.empty();
+      add(mount.is_writable && !is_reset ? kAbandonsData : kChangesData, service, target,
           explain_loss(earlier, mount, *now));
     } else if (is_same && !mount.is_path() && old.path.empty() && earlier.run) {
       add(kChangesData, service, target, "the volume " + mount.source + " was deleted");

@@ -217,6 +217,15 @@ class DataTest(RulesCase):
         self.panal("stack", "rollback", "--abandon-data", "shop").check()
         self.assertEqual(self.read("ls /data"), "")
 
+    def test_yes_starts_a_removed_project_afresh(self):
+        shop = self.copy()
+        shop.describe(web=service(volumes=["./data:/data", "./logs:/logs"]))
+        shop.deploy().check()
+        self.read("touch /data/orders /logs/access")
+        self.panal("stack", "rm", "shop").check()
+        shutil.rmtree(shop.path("data"))
+        self.assertIn("data has vanished", shop.deploy("--yes").check().err)
+
     def test_stored_variables_stay_with_the_data_of_a_removed_project(self):
         shop = self.copy()
         shop.describe(web=service(volumes=["./data:/data"], environment=["PASSWORD=${PASSWORD:?}"]))
