@@ -89,7 +89,9 @@ Result<ImageRequest> choose_images(const Candidate& candidate, std::vector<std::
     out.services.push_back(name);
     const std::string reference = compose::service_image(candidate.project, name),
                       earlier_id = find_earlier_image(candidate, name);
-    TRY(const std::string tagged_id, engine.find_image_id(reference));
+    const Result<std::string> tagged = engine.find_image_id(reference);
+    if (!tagged) return fail(wrap("the image " + reference + " of service " + name, tagged.error()));
+    const std::string& tagged_id = *tagged;
     TRY(const Json earlier, earlier_id.empty() ? Json() : engine.inspect(Resource::kImage, earlier_id));
     if (may_keep_image(candidate, name, earlier_id, earlier)) {
       out.kept[name] = earlier_id;
