@@ -56,9 +56,12 @@ static Result<> check_may_begin(const ObjectEdit& objects, const std::string& un
   return {};
 }
 
-// With the seconds, no two restores of a project have the same one.
-static std::string make_stamp(WallTime now) {
-  return fmt::format("{}{:02}", minute_stamp(now), now.time_since_epoch() / 1s % 60);
+std::string make_stamp(WallTime now, const std::string& last) {
+  // The bound is for a clock that was set back.
+  for (WallTime time = now;; time += 1s) {
+    std::string stamp = fmt::format("{}{:02}", minute_stamp(time), time.time_since_epoch() / 1s % 60);
+    if (stamp > last || time >= now + 1min) return stamp;
+  }
 }
 
 Task<Result<State>> prepare_restore(const BackupContext& context, std::string project, Request request,
@@ -82,7 +85,8 @@ Task<Result<State>> prepare_restore(const BackupContext& context, std::string pr
   CO_TRY(State state, plan_restore({project, request, backups, manifest,
                                     manifest.has_swarm ? &backup : nullptr, store, nodes}));
   if (store) CO_TRYV(check_release(make_control_context(context, *store), project, state.restored));
-  state.stamp = make_stamp(context.loop.wall_now());
+  const Result<State> last = read_state(ObjectEdit(context.objects.table()), project);
+  state.stamp = make_stamp(context.loop.wall_now(), last ? last->stamp : "");
   state.writer = archive.writer();
   state.position = {Step::kPrepare};
   co_return state;

@@ -24,4 +24,7 @@ Result<> check_none_is_active(ObjectEdit& edit, bool abandons);
 // Adds the problem of an active restore, in place of those that it causes.
 void check_progress(const ObjectTable& objects, DoctorReport& report);
 
+// Names the data that a restore sets aside. It differs from the last restore's, even within the same second.
+std::string make_stamp(WallTime now, const std::string& last);
+
 }  // namespace panal::project_restore

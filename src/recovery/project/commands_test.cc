@@ -50,6 +50,14 @@ TEST_CASE("project restore: a pause of the backups that outlasts it stays a prob
         Objects{"paused", "service/blog_web", "backups", "stack/blog"});
 }
 
+TEST_CASE("project restore: those of one second set their data aside under different names") {
+  const WallTime now(1'800'000'059s);
+  const std::string first = make_stamp(now, ""), second = make_stamp(now, first);
+  CHECK(first < second);
+  CHECK(second < make_stamp(now, second));
+  CHECK(make_stamp(now + 1h, second) == make_stamp(now + 1h, ""));
+}
+
 TEST_CASE("project restore: its undo outlasts later restores until one succeeds") {
   const ObjectTable empty;
   ObjectEdit edit(empty);
