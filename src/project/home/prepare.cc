@@ -210,7 +210,7 @@ class Resolver {
     TRY(Plan plan, make_plan(machine_, store_, home_, goal_));
     if (auto missing = find_missing_variables(candidate, &plan); !missing.empty())
       return ask_for(std::move(missing));
-    // Whoever names a project beside another one from the same directory has asked for a second copy.
+    // A user who passes -p in the directory of another project has asked for a second copy.
     const auto is_beside = [this](const auto& entry) { return entry.second.directory == release_.directory; };
     for (Consequence& consequence : plan.consequences)
       if (source_.has_name && consequence.abandons_data() &&

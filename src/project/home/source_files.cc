@@ -201,7 +201,7 @@ Result<std::string> SourceFiles::read(const std::string& requested) {
   return is_written(path) ? content : disk_.read_text(path);
 }
 
-// Without Git, what is in a directory that a container writes to cannot be told from the sender's own data.
+// Without Git, any file in a directory that a container writes to may be the sender's own data.
 void SourceFiles::select_mounted(const std::string& source, bool is_writable,
                                  std::vector<std::string>& warnings) {
   const bool is_data = !tree_.is_git && is_writable && !versions_.contains(resolve(source));

@@ -12,7 +12,7 @@ using compose::Variables;
 struct ReleaseFile {
   std::string version = {};  // Only the state before a deployment has empty ones.
   bool is_env = false;       // It has the node's own values if someone has changed it there.
-  bool is_observed = false;  // It was found in the directory, and belongs to whoever has put it there.
+  bool is_observed = false;  // It was found in the directory, and no sender manages it.
   bool is_seed = false;      // It is written only if it is absent, and then is data.
   bool is_private = false;   // It must not be created readable by everyone.
   std::string link = {};     // the target, if it is a link

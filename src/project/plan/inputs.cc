@@ -76,11 +76,11 @@ class InputComparison {
     for (const std::string& path : links) paths.try_emplace(path);
 
     // No container can replace the source of its own mount.
-    const bool is_written_anew =
+    const bool is_recreated =
         !disk_.exists(source) &&
         std::ranges::any_of(list_below(plan_.files, source),
                             [this](const std::string& path) { return !plan_.files.at(path).after.empty(); });
-    const bool is_replaced = running_ && (is_written_anew || is_source_replaced(disk_, *running_, target));
+    const bool is_replaced = running_ && (is_recreated || is_source_replaced(disk_, *running_, target));
     for (const auto& [path, is_listed] : paths) compare_file(path, is_listed, path == source);
     if (is_replaced && (is_writable(source) || !paths.contains(source))) add_unrecorded_change(source);
   }

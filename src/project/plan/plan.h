@@ -10,9 +10,9 @@ struct Goal {
   Intent intent = {};
   std::vector<std::string> obsolete = {};  // the services whose containers go
   std::vector<std::string> stopped = {};   // those whose containers must not run
-  bool restores_files = false;     // It writes all files that are missing, whoever had put them there.
-  bool goes_back = false;          // The release is an earlier one, which no sender offers now.
-  bool keeps_other_files = false;  // It deletes no file that the release does not name.
+  bool restores_files = false;             // It writes all files that are missing, including observed ones.
+  bool goes_back = false;                  // The release is an earlier one, which no sender offers now.
+  bool keeps_other_files = false;          // It deletes no file that the release does not name.
   // If this is set, only the files that these services mount change.
   std::optional<std::vector<std::string>> file_users = {};
 };

@@ -191,7 +191,7 @@ class AtHomeTest(ProjectCase):
         shop.deploy().check()
         self.assertEqual(os.listdir(shop.path("..")), ["third"])
 
-    def test_a_replaced_source_of_a_mount_is_mounted_anew(self):
+    def test_a_replaced_source_of_a_mount_is_mounted_again(self):
         shop = self.copy()
         shop.describe(web=service(volumes=["./site.conf:/site.conf:ro", "./data:/data", "./passwords:/passwords"]))
         shop.write("site.conf", "1")

@@ -101,7 +101,7 @@ std::string Apps::change(App& app) {
       return "worker is added";
     case 9:
       web = draw_service("web");
-      return "web is written anew, with its data in '" + web.data + "'";
+      return "web is rewritten, with its data in '" + web.data + "'";
     default:
       service.setting = ++last_number_;
       return name + " has a new setting";

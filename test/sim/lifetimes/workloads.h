@@ -66,7 +66,7 @@ class Workloads {
   Texts read_files(const SimContainer& container) const;
 
   std::map<std::string, ServiceRun> last_runs;  // by service
-  std::vector<ServiceRun> starts;               // Whoever reads them clears them.
+  std::vector<ServiceRun> starts;               // The reader clears them.
 
  private:
   Result<> mount(SimContainer& container);
