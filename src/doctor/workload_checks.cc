@@ -215,8 +215,9 @@ static Problem container_problem(const Store* store, const NodeContainer& contai
   } else if (!facts.awaited_mount.empty()) {
     // The start is no command of its own, because it must not be run while the disk is only late.
     problem.fix = fmt::format(
-        "Mount the disk or share that has {}, and the container starts by itself. Only if its data has moved "
-        "for good, run `panal start {}`, which uses whatever is at that path now.",
+        "Mount the disk or share that has {}, and the container starts by itself. Only if its data is no "
+        "longer on that disk, "
+        "run `panal start {}`, which uses whatever is at that path now.",
         facts.awaited_mount, name);
     problem.commands = {"mount " + shell_quote(facts.awaited_mount)};
   } else if (facts.was_lost && !facts.has_restart_policy) {
