@@ -8,6 +8,7 @@
 #include "base/path.h"
 #include "compose/spec/scalars.h"
 #include "project/model/requests.h"
+#include "project/plan/files.h"
 #include "project/state/directory_copy.h"
 #include "project/state/survey.h"
 #include "sys/tls/sha256_digest.h"
@@ -50,10 +51,8 @@ class DataDirectories {
   std::vector<std::string> sources_;
 };
 
-// A later release of Panal may reject what an earlier one has loaded. Its files are still of use.
 Result<Release> read_release_with_files(const Store& store, const HomeRelease& stored) {
-  Result<Release> release = read_release(stored);
-  if (!release) release = decode_json<Release>(stored.content);
+  Result<Release> release = read_release_or_inputs(stored);
   if (release) release->files = store.read_manifest(release->manifest).value_or(Manifest());
   return release;
 }
@@ -178,10 +177,6 @@ class DirectoryRestorer {
     bool is_private = false;
   };
 
-  static bool may_be_env_file(const std::string& path) {
-    return !path.ends_with(".yaml") && !path.ends_with(".yml");
-  }
-
   // The copy has the edits since the release, unless the swarm has had another release since the backup.
   std::map<std::string, SourceFile> list_files() const {
     std::map<std::string, SourceFile> released, copied;
@@ -244,8 +239,10 @@ class DirectoryRestorer {
         if ((file.kind == FileKind::kLink) != are_links || leads_into(disk_, path, request_.excluded) ||
             !disk_.read_version(path).empty())
           continue;
-        is_waiting_ |= must_wait(path);
-        if (must_wait(path)) continue;
+        if (must_wait(path)) {
+          is_waiting_ = true;
+          continue;
+        }
         const Result<> written =
             data.contains(path)
                 ? fail(Code::kNotFound, path + " belongs to a writable mount, which has not returned with it")
@@ -265,8 +262,7 @@ class DirectoryRestorer {
     if (copy_.root.empty())
       note(
           "has got back its Compose and env files in {}, but the backup has no record of their owners, and "
-          "no "
-          "other files outside its mounts",
+          "no other files outside its mounts",
           release_.directory);
     else if (!is_copy_current_)
       note("was deployed after the backup, and has the newer Compose files: deploy it again");

@@ -111,15 +111,9 @@ class OrderRunner {
 
   // Nothing is stopped for a release that cannot start, or whose plan has a consequence that nobody has seen.
   Result<> check_plan() const {
-    for (const ResolvedService& service : goal_.release.services) {
-      if (!is_first_ && !is_listed(order_.services, service.name)) continue;
-      TRY(const std::string id, machine_.engine.find_image_id(service.image_id));
-      const HomeService* named = order_.release.find(service.name);
-      if (id.empty())
-        return fail(Code::kNotFound, "the node no longer has the image " +
-                                         (named ? named->image : service.image_id) + " of service " +
-                                         service.name);
-    }
+    for (const ResolvedService& service : goal_.release.services)
+      if (is_first_ || is_listed(order_.services, service.name))
+        TRYV(check_has_image(machine_.engine, service, order_.release));
     if (!is_first_) return {};
     if (!plan_.obstacles.empty()) return fail(plan_.obstacles.front());
     const auto replaces = [](const auto& entry) { return !entry.second.recreate.empty(); };
@@ -232,16 +226,17 @@ class OrderRunner {
       return container->state == "exited" && int_at(container->inspected, {"State", "ExitCode"}) == 0 &&
              container->started.time_since_epoch().count() >= ledger_.begun;
     };
+    if (order_.action != HomeAction::kDeploy || !declared || !declared->must_complete) return false;
     const ServiceStep& step = plan_.services.at(service);
-    return order_.action == HomeAction::kDeploy && declared && declared->must_complete &&
-           !step.makes_containers() && std::ranges::all_of(step.keep, has_succeeded);
+    return !step.makes_containers() && std::ranges::all_of(step.keep, has_succeeded);
   }
 
+  // A service starts if the goal has it running, unless the leader withholds it or it has already finished.
   std::vector<std::string> select_started(std::vector<std::string> services) const {
     std::erase_if(services, [this](const std::string& name) {
       const ResolvedService* service = goal_.release.find(name);
-      return !service || service->replicas == 0 || is_listed(order_.withheld, name) ||
-             is_listed(goal_.stopped, name) || has_finished(name);
+      const bool should_run = service && service->replicas > 0 && !is_listed(goal_.stopped, name);
+      return !should_run || is_listed(order_.withheld, name) || has_finished(name);
     });
     return services;
   }

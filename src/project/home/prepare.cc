@@ -256,13 +256,8 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
   for (const HomeService& service : request.current.services)
     if (!request.target->find(service.name)) goal.obsolete.push_back(service.name);
   TRY(const Plan plan, make_plan(machine, store, home, goal));
-  for (const ResolvedService& service : goal.release.services) {
-    TRY(const std::string id, machine.engine.find_image_id(service.image_id));
-    if (id.empty())
-      return fail(Code::kNotFound, "the node no longer has the image " +
-                                       request.target->find(service.name)->image + " of service " +
-                                       service.name);
-  }
+  for (const ResolvedService& service : goal.release.services)
+    TRYV(check_has_image(machine.engine, service, *request.target));
   Preparation out{.release = *request.target};
   TRYV(describe_plan(home, goal, plan, request.consent, out));
   TRYV(leave_intent(store, HomeAction::kRestore, request, out, {}));

@@ -152,6 +152,14 @@ Result<Release> read_earlier_release(const Store& store, const HomeState& home, 
   return relocate(std::move(release), home.directory, home.list_mounted_paths());
 }
 
+Result<> check_has_image(const Engine& engine, const ResolvedService& service, const HomeRelease& stored) {
+  TRY(const std::string id, engine.find_image_id(service.image_id));
+  if (!id.empty()) return {};
+  const HomeService* named = stored.find(service.name);
+  return fail(Code::kNotFound, "the node no longer has the image " +
+                                   (named ? named->image : service.image_id) + " of service " + service.name);
+}
+
 std::vector<std::string> list_stopped_services(const HomeRelease& stored) {
   std::vector<std::string> names;
   for (const HomeService& service : stored.services)

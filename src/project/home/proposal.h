@@ -22,4 +22,7 @@ Result<Release> read_earlier_release(const Store& store, const HomeState& home, 
 // Returns the services of a release that a person had stopped.
 std::vector<std::string> list_stopped_services(const HomeRelease& stored);
 
+// Fails if the node lacks the service's image. `stored` has the image's name.
+Result<> check_has_image(const Engine& engine, const ResolvedService& service, const HomeRelease& stored);
+
 }  // namespace panal::project

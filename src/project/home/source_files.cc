@@ -16,7 +16,7 @@ static constexpr ContextLimits kObservedContextLimits = {2000, 32 << 20};
 
 // The name of a file that -f or `include` loads may have any form.
 static bool is_env_file(const std::string& path, const std::string& content) {
-  if (path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json")) return false;
+  if (!may_be_env_file(path) || path.ends_with(".json")) return false;
   const auto documents = parse_yaml_tree(content);
   return !documents || std::ranges::none_of(*documents, [](const YamlNode& document) {
     return document.is_map() && std::ranges::any_of(document.entries, [](const YamlEntry& entry) {

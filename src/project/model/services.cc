@@ -345,4 +345,9 @@ std::vector<compose::FieldChange> diff_compose_services(const YamlNode& before, 
   return changes;
 }
 
+Result<Release> read_release_or_inputs(const HomeRelease& stored) {
+  const Result<Release> resolved = read_release(stored);
+  return resolved ? resolved : decode_json<Release>(stored.content);
+}
+
 }  // namespace panal::project

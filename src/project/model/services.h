@@ -9,6 +9,8 @@ namespace panal::project {
 Result<> resolve_services(const compose::Project& project, const ServiceImages& images, Release& release);
 // Decodes a stored release, and resolves one of 0.22. It has no `files`.
 Result<Release> read_release(const HomeRelease& stored);
+// A later release of Panal may reject what an earlier one has loaded. This then returns it unresolved.
+Result<Release> read_release_or_inputs(const HomeRelease& stored);
 // Sorts the services so that each follows its owners.
 void order_by_owners(std::vector<ResolvedService>& services);
 

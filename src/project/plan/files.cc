@@ -130,7 +130,7 @@ class FilePlanner {
       if (release_.is_captured || (wanted.contains(loaded) && !is_lost)) continue;
       const char kind = found.starts_with('x') ? 'x' : 'f';
       const ReleaseFile file{.version = kind + sha256_hex(base64_decode(content).value_or("")),
-                             .is_env = !path.ends_with(".yaml") && !path.ends_with(".yml"),
+                             .is_env = may_be_env_file(path),
                              .is_observed = true};
       if (is_lost || !wanted.contains(path)) wanted[path] = file;
     }

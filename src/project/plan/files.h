@@ -37,4 +37,9 @@ std::vector<std::string> list_writable_sources(const PlanInput& input, const Pla
 // Returns the files at or below the path, or none unless they are few and small.
 std::vector<std::string> list_small_files(const Disk& disk, const std::string& path);
 
+// For a file that the loader has read.
+inline bool may_be_env_file(const std::string& path) {
+  return !path.ends_with(".yaml") && !path.ends_with(".yml");
+}
+
 }  // namespace panal::project

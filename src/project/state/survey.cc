@@ -119,9 +119,7 @@ Result<HomeState> survey_home(const Machine& machine, const Store& store, const 
   TRYV(read_runs(machine, store, home));
   TRY(const HomeRelease stored, home.is_deployed ? current : store.read_last_release());
   if (!stored.content.empty()) {
-    // A later release of Panal may reject what an earlier one has loaded. The containers then describe it.
-    const Result<Release> resolved = read_release(stored);
-    TRY(home.previous, resolved ? resolved : decode_json<Release>(stored.content));
+    TRY(home.previous, read_release_or_inputs(stored));
   }
   find_directory(preferred_directory, home);
   if (home.is_deployed && !is_elsewhere && !home.previous->is_resolved)
