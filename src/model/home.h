@@ -28,6 +28,7 @@ struct HomeService {
   bool must_complete = false;       // Another service waits for that.
   bool has_writable_mount = false;
   std::vector<uint16_t> published_ports = {};  // on the host
+  std::vector<std::string> uses = {};          // the services with a writable mount that it names
   bool operator==(const HomeService&) const = default;
 };
 
@@ -69,6 +70,7 @@ struct HomeVerdict {
   HomeState state = HomeState::kWaiting;
   std::string status = {};                   // a phrase, which is the cause for kFailed
   std::vector<std::string> containers = {};  // their IDs
+  bool is_first_start = false;               // A new image runs, and has neither worked nor failed yet.
   bool operator==(const HomeVerdict&) const = default;
 };
 
@@ -91,12 +93,21 @@ enum class HomeAction {
 std::string_view name_of(HomeAction);
 bool from_name(std::string_view, HomeAction&);
 
+// What an undo has done with the services of its deployment's checkpoints.
+struct DataOutcome {
+  std::vector<std::string> with_data = {};     // They have returned, and so has their data.
+  std::vector<std::string> without_data = {};  // They have returned, and their data has stayed.
+  std::vector<std::string> staying = {};       // They keep the new release, because one of them has worked.
+  bool operator==(const DataOutcome&) const = default;
+};
+
 // One request of the leader to the home. A deployment has at most one that has not ended.
 struct HomeRun {
   HomeAction action = HomeAction::kDeploy;
   std::vector<std::string> services = {}, obsolete = {};
   WallTime ended = {};
   std::string error = {};
+  DataOutcome data = {};
 
   bool has_ended() const { return ended != WallTime{}; }
   bool operator==(const HomeRun&) const = default;

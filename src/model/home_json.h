@@ -22,6 +22,7 @@ void fields(A& a, HomeService& s) {
   a.opt("MustComplete", s.must_complete);
   a.opt("Writes", s.has_writable_mount);
   a.opt("Ports", s.published_ports);
+  a.opt("Uses", s.uses);
 }
 template <class A>
 void fields(A& a, HomeRelease& r) {
@@ -42,11 +43,18 @@ void fields(A& a, HomeVerdict& v) {
   a("State", v.state);
   a.opt("Status", v.status);
   a.opt("Containers", v.containers);
+  a.opt("FirstStart", v.is_first_start);
 }
 template <class A>
 void fields(A& a, PriorService& p) {
   a("Condition", p.condition);
   a.opt("Ports", p.ports);
+}
+template <class A>
+void fields(A& a, DataOutcome& d) {
+  a.opt("WithData", d.with_data);
+  a.opt("WithoutData", d.without_data);
+  a.opt("Staying", d.staying);
 }
 template <class A>
 void fields(A& a, HomeRun& r) {
@@ -55,6 +63,7 @@ void fields(A& a, HomeRun& r) {
   a.opt("Obsolete", r.obsolete);
   if (A::kReading || r.has_ended()) time_field(a, "Ended", r.ended);
   a.opt("Error", r.error);
+  if (A::kReading || r.data != DataOutcome()) a("Data", r.data);
 }
 template <class A>
 void fields(A& a, HomeProgress& p) {

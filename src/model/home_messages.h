@@ -21,6 +21,7 @@ struct HomeOrder {
 struct HomeResult {
   std::string error = {};   // empty: it has succeeded
   std::string output = {};  // the last lines of the container that has made the deployment fail
+  DataOutcome data = {};
 };
 
 struct HomeRequest {
@@ -35,14 +36,16 @@ struct HomeRequest {
 struct HomeContainer {
   ContainerFacts facts = {};
   bool is_up = false, has_health_check = false;
-  int64_t uptime = 0;     // of its current run, in nanoseconds
-  uint64_t restarts = 0;  // by its restart policy
+  int64_t uptime = 0;                     // of its current run, in nanoseconds
+  uint64_t restarts = 0;                  // by its restart policy
+  std::optional<int64_t> idle_time = {};  // since its last write to a disk, in nanoseconds; unset: unknown
 };
 
 struct HomeResponse {
   bool has_order = false;
   std::optional<HomeResult> result = {};
   std::vector<HomeContainer> containers = {};  // observed after the result
+  std::string activity = {};                   // what the open order is busy with, such as a long copy
 };
 
 template <class A>
@@ -61,6 +64,7 @@ template <class A>
 void fields(A& a, HomeResult& result) {
   a("Error", result.error);
   a.opt("Output", result.output);
+  a("Data", result.data);
 }
 template <class A>
 void fields(A& a, HomeRequest& request) {
@@ -78,12 +82,14 @@ void fields(A& a, HomeContainer& container) {
   a.opt("HealthCheck", container.has_health_check);
   a.opt("Uptime", container.uptime);
   a.opt("Restarts", container.restarts);
+  if (A::kReading || container.idle_time) a("IdleTime", container.idle_time);
 }
 template <class A>
 void fields(A& a, HomeResponse& response) {
   a("HasOrder", response.has_order);
   if (A::kReading || response.result) a("Result", response.result);
   a.opt("Containers", response.containers);
+  a.opt("Activity", response.activity);
 }
 
 }  // namespace panal::stacks

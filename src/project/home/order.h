@@ -10,7 +10,8 @@ struct Order : stacks::HomeOrder {
       {};  // the IDs of the containers that a person has stopped, from the daemon
 };
 
-Result<> carry_out_order(const Machine& machine, const Order& order);
+// An undo sets `data`, also if it fails afterwards.
+Result<> carry_out_order(const Machine& machine, const Order& order, DataOutcome& data);
 
 template <class A>
 void fields(A& a, Order& order) {

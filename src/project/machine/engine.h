@@ -3,7 +3,7 @@
 #pragma once
 #include "base/json_path.h"
 #include "compose/plan/requests.h"
-#include "project/machine/disk.h"
+#include "project/machine/mover.h"
 
 namespace panal::project {
 
@@ -56,6 +56,14 @@ struct ImageRequest {
   bool needs_registry() const { return !in_swarm.empty() || kept.size() < services.size(); }
 };
 
+// What a container has shown since it was created. It serves while it listens on a port that others can
+// reach, and passes its health check if it has one.
+struct Conduct {
+  bool may_have_served = true;    // It is false only if the daemon has watched the container all the time.
+  Duration longest_service = {};  // without an interruption
+  bool has_connections = false;   // Someone outside it is connected to one of its ports now.
+};
+
 class Engine {
  public:
   virtual ~Engine() = default;
@@ -74,6 +82,7 @@ class Engine {
   virtual bool is_local_only(const std::string& image_id) const = 0;
   // Returns what the node knows of its attributes, by their names in a placement constraint.
   virtual std::map<std::string, std::string> describe_node() const = 0;
+  virtual Result<Conduct> observe(const std::string& id) const = 0;
 
   // Builds and pulls as Compose does, which moves the tags.
   virtual Result<ServiceImages> provide_images(const compose::Project& project,
@@ -99,6 +108,10 @@ class Engine {
   // These two follow the dependencies and run the hooks that `lifecycle` has for the services.
   virtual Result<> stop(const compose::Project& lifecycle, const std::vector<Container>& containers) = 0;
   virtual Result<> start(const compose::Project& lifecycle, const std::vector<std::string>& services) = 0;
+  // Runs `work` while the containers are paused, after any pause of a backup. They resume at the deadline,
+  // and also if this process or the daemon ends. It fails unless the pause has outlasted the work.
+  virtual Result<> while_paused(const std::vector<std::string>& ids, Duration deadline,
+                                const std::function<Result<>()>& work) = 0;
 
   Result<std::vector<Container>> list_containers(const std::string& project) const;
   // Returns an empty string if the node has no such image.
@@ -108,8 +121,11 @@ class Engine {
 struct Machine {
   Disk& disk;
   Engine& engine;
+  DataMover& mover;
   std::function<WallTime()> now;
   std::string data_root, hostname;
+  // Shows people what a long step is doing. An empty text ends that.
+  std::function<void(const std::string&)> report = [](const std::string&) {};
 };
 
 }  // namespace panal::project

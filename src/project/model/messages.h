@@ -57,6 +57,8 @@ struct PrepareRequest {
   std::optional<HomeRelease> target = {};  // For a rollback, it takes the place of the source.
   std::string directory = {};              // --directory
   bool is_dry_run = false, pulls = false;
+  bool skips_checkpoint = false;  // --no-checkpoint
+  bool returns_data = false;      // --data, for a rollback
   Consent consent = {};
   std::optional<std::string> credentials = {};  // in the format of DOCKER_AUTH_CONFIG
 
@@ -85,6 +87,22 @@ struct ContainerChange {
   std::vector<compose::FieldChange> fields = {};
 };
 
+// A writable mount that an upgraded service uses, and what a deployment or a rollback does with it.
+struct DataChange {
+  enum class Action { kCopy, kLeaveOut, kReturn };
+  Action action = Action::kCopy;
+  std::string source = {};  // as in Mount
+  uint64_t size_bytes = 0;  // a lower bound for one that is left out; 0: it was not measured
+  std::string detail = {};  // why it is left out, or the subdirectories that are
+};
+inline constexpr auto kDataActionNames = std::to_array<std::string_view>({"copy", "leave-out", "return"});
+inline std::string_view name_of(DataChange::Action action) {
+  return kDataActionNames[static_cast<size_t>(action)];
+}
+inline bool from_name(std::string_view name, DataChange::Action& action) {
+  return find_enum(kDataActionNames, name, action);
+}
+
 struct Preparation {
   // If one of these is set, the sender has to repeat its request.
   bool needs_upload = false, needs_credentials = false;
@@ -103,6 +121,8 @@ struct Preparation {
   // The plan.
   std::vector<ContainerChange> changes = {};
   std::vector<std::string> file_changes = {};
+  std::vector<DataChange> data_changes = {};
+  bool can_return_data = false;          // A checkpoint belongs to the rollback's revision.
   std::vector<std::string> guests = {};  // the containers outside the project that restart with it
   std::vector<Consequence> consequences = {};
   std::vector<std::string> warnings = {};
@@ -130,6 +150,8 @@ void fields(A& a, PrepareRequest& request) {
   a("ChosenDirectory", request.directory);
   a("DryRun", request.is_dry_run);
   a("Pull", request.pulls);
+  a("NoCheckpoint", request.skips_checkpoint);
+  a("Data", request.returns_data);
   a("AcceptAll", request.consent.accepts_printed);
   a("AbandonData", request.consent.abandons_data);
   a("MayWrite", request.consent.may_write);
@@ -155,6 +177,13 @@ void fields(A& a, ContainerChange& change) {
   a("Fields", change.fields);
 }
 template <class A>
+void fields(A& a, DataChange& change) {
+  a("Action", change.action);
+  a("Source", change.source);
+  a("Size", change.size_bytes);
+  a("Detail", change.detail);
+}
+template <class A>
 void fields(A& a, Preparation& preparation) {
   a("NeedsUpload", preparation.needs_upload);
   a("NeedsCredentials", preparation.needs_credentials);
@@ -170,6 +199,8 @@ void fields(A& a, Preparation& preparation) {
   a("MissingNetworks", preparation.missing_networks);
   a("Changes", preparation.changes);
   a("FileChanges", preparation.file_changes);
+  a("DataChanges", preparation.data_changes);
+  a("CanReturnData", preparation.can_return_data);
   a("Guests", preparation.guests);
   a("Consequences", preparation.consequences);
   a("Warnings", preparation.warnings);

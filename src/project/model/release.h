@@ -56,6 +56,7 @@ struct Release {
   std::vector<std::string> swarm_services = {};
   std::string manifest = {};  // the digest of `files`; empty: there are none
   Manifest files = {};        // Only the home has them.
+  bool waives_checkpoints = false;
 
   bool is_resolved =
       false;  // Otherwise, it is from 0.22, and has none of the following before read_release().
@@ -150,6 +151,7 @@ void fields(A& a, Release& release) {
   a.opt("UnsetVariables", release.unset_variables);
   a.opt("SwarmServices", release.swarm_services);
   a.opt("Manifest", release.manifest);
+  a.opt("NoCheckpoints", release.waives_checkpoints);
   a.opt("Resolved", release.is_resolved);
   a.opt("Captured", release.is_captured);
   a.opt("Services", release.services);

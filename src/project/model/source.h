@@ -32,9 +32,10 @@ struct Source {
   std::optional<Variables> environment = {};  // only from a sender that may be at home
   Variables default_environment = {}, set_variables = {};
   std::vector<std::string> removed_variables = {};
-  std::string home = {};              // the home directory of the person
-  std::string commit = {};            // of the sender's checkout, if it has one
-  bool lacks_current_commit = false;  // That is no descendant of the current release's.
+  std::optional<bool> takes_checkpoints = {};  // It is stored with the project.
+  std::string home = {};                       // the home directory of the person
+  std::string commit = {};                     // of the sender's checkout, if it has one
+  bool lacks_current_commit = false;           // That is no descendant of the current release's.
   std::optional<Tree> tree = {};
   std::optional<ProjectEdit> edit = {};  // The home turns it into the other members.
 };
@@ -64,6 +65,7 @@ void fields(A& a, Source& source) {
   a("DefaultEnvironment", source.default_environment);
   a("SetVariables", source.set_variables);
   a("RemovedVariables", source.removed_variables);
+  a("Checkpoints", source.takes_checkpoints);
   a("Home", source.home);
   a("Commit", source.commit);
   a("LacksCurrentCommit", source.lacks_current_commit);
