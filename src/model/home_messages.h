@@ -31,6 +31,8 @@ struct HomeRequest {
   std::string swarm_id = {};
   uint64_t index = 0;
   std::optional<HomeOrder> order = {};  // It is left out once the node has it.
+  // The order keeps waiting for these services while they are unhealthy, because they may be migrating.
+  std::vector<std::string> first_starts = {};
 };
 
 struct HomeContainer {
@@ -39,6 +41,7 @@ struct HomeContainer {
   int64_t uptime = 0;                     // of its current run, in nanoseconds
   uint64_t restarts = 0;                  // by its restart policy
   std::optional<int64_t> idle_time = {};  // since its last write to a disk, in nanoseconds; unset: unknown
+  bool is_busy = false;                   // It has recently used much CPU time, or read from a disk.
 };
 
 struct HomeResponse {
@@ -74,6 +77,7 @@ void fields(A& a, HomeRequest& request) {
   a("SwarmID", request.swarm_id);
   a("Index", request.index);
   if (A::kReading || request.order) a("Order", request.order);
+  a.opt("FirstStarts", request.first_starts);
 }
 template <class A>
 void fields(A& a, HomeContainer& container) {
@@ -83,6 +87,7 @@ void fields(A& a, HomeContainer& container) {
   a.opt("Uptime", container.uptime);
   a.opt("Restarts", container.restarts);
   if (A::kReading || container.idle_time) a("IdleTime", container.idle_time);
+  a.opt("Busy", container.is_busy);
 }
 template <class A>
 void fields(A& a, HomeResponse& response) {
