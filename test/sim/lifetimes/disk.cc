@@ -10,6 +10,7 @@ using project::FileStatus;
 using project::FileType;
 
 Result<> Host::step() {
+  if (between_steps && !is_killed) between_steps();
   if (calls_left && (*calls_left)-- == 0) is_killed = true;
   now += 1ms;
   return is_killed ? fail(Code::kCancelled, "the process was killed") : Result<>{};
@@ -18,7 +19,7 @@ Result<> Host::step() {
 static FileStatus describe_inode(const InodePtr& inode) {
   if (!inode) return {};
   FileStatus status = inode->status;
-  status.size = inode->content.size();
+  status.size += inode->content.size();
   return status;
 }
 
@@ -208,6 +209,7 @@ Result<> MemoryDisk::remove(const std::string&, const std::string& path) {
 
 Result<> MemoryDisk::save(const std::string& path, const project::ByteSource& content) {
   TRYV(host_.step());
+  if (is_first_disk_full) return fail(sys_error(ENOSPC, "write", path));
   TRY(std::string bytes, drain(content));
   return put(path, std::move(bytes)) ? Result<>{} : fail(sys_error(EISDIR, "rename", path));
 }

@@ -16,14 +16,15 @@ struct Host {
   WallTime now = WallTime(1'800'000'000s);
   std::optional<int> calls_left = {};  // before the process is killed
   bool is_killed = false;
+  std::function<void()> between_steps = {};  // for what happens beside the process
 
   // Precedes each change. A killed process has no further effect.
   Result<> step();
 };
 
 struct Inode {
-  project::FileStatus status = {};
-  std::string content = {};  // or the target of a link
+  project::FileStatus status = {};  // Its size counts in addition to that of the content.
+  std::string content = {};         // or the target of a link
   std::map<std::string, std::shared_ptr<Inode>, std::less<>> children = {};
   bool is_deleted = false;
 };
@@ -75,9 +76,11 @@ class MemoryDisk final : public project::Disk {
 
   bool has_second_disk() const { return find(kSecondDisk) == second_disk_; }
   void mount_second_disk(bool is_present);
-  bool is_full(const Inode& inode) const { return is_second_disk_full && inode.status.device == 2; }
+  bool is_full(const Inode& inode) const {
+    return inode.status.device == 2 ? is_second_disk_full : is_first_disk_full;
+  }
 
-  bool is_second_disk_full = false;
+  bool is_first_disk_full = false, is_second_disk_full = false;
   std::map<std::string, InodesByPath> views;   // what is below /proc/PID/root and in a writable layer
   std::map<std::string, std::string> written;  // the content that write() has last given each path
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "compose/plan/labels.h"
 #include "project/model/requests.h"
@@ -27,6 +28,10 @@ static bool passes_filter(const SimContainer& container, const std::string& filt
   if (filter == "network") return container.networks.contains(value);
   if (filter == "publish") return container.runs() && list_host_ports(container).contains(value);
   if (filter == "panal.joins") return container.owner_id() == value;
+  const auto writes_there = [&value](const auto& entry) {
+    return entry.second.is_writable && is_within(locate_source(entry.second), value);
+  };
+  if (filter == "panal.writes") return std::ranges::any_of(container.mounts, writes_there);
   CHECK(filter == "label");
   const std::vector<std::string> parts = split(value, '=');
   const std::string found = string_at(container.config, {"Labels", parts.front()});
@@ -83,6 +88,12 @@ Result<std::vector<std::string>> MemoryEngine::list_networks(const std::string& 
   for (const auto& [name, network] : networks)
     if (string_at(network, {"Labels", compose::label::kProject}) == project) names.push_back(name);
   return names;
+}
+
+Result<project::Conduct> MemoryEngine::observe(const std::string& id) const {
+  const auto found = std::ranges::find(containers, id, &SimContainer::id);
+  if (found == containers.end()) return fail(Code::kNotFound, "No such container: " + id);
+  return found->conduct;
 }
 
 void MemoryEngine::publish(const std::string& reference, SimImage image) {
@@ -298,6 +309,8 @@ Result<> MemoryEngine::stop(const compose::Project&, const std::vector<project::
 Result<> MemoryEngine::start_container(SimContainer& container) {
   if (container.runs()) return {};
   TRYV(host_.step());
+  if (disk_.exists(kDataRoot + "/project-state/" + container.project + "/exchange.json"))
+    return fail(Code::kConflict, "the data of the project " + container.project + " is being exchanged");
   const SimContainer* owner = find_container(container.owner_id());
   if (!container.owner_id().empty() && !(owner && owner->runs()))
     return fail(Code::kConflict, "cannot join the network of a container that is not running");
@@ -316,6 +329,22 @@ Result<> MemoryEngine::start(const compose::Project& lifecycle, const std::vecto
           container.owner_id().empty() != has_owner)
         TRYV(start_container(container));
   return {};
+}
+
+Result<> MemoryEngine::while_paused(const std::vector<std::string>& ids, Duration deadline,
+                                    const std::function<Result<>()>& work) {
+  TRYV(host_.step());
+  const auto pause_until = [&](WallTime time) {
+    for (const std::string& id : ids)
+      if (SimContainer* container = find_container(id)) container->paused_until = time;
+  };
+  const WallTime end = host_.now + deadline;
+  pause_until(end);
+  const Result<> result = work();
+  pause_until({});
+  TRYV(result);
+  if (!ids.empty() && host_.now >= end) return fail(Code::kTimeout, "the pause has reached its deadline");
+  return host_.step();
 }
 
 }  // namespace panal::lifetime_sim

@@ -23,6 +23,7 @@ class MemoryEngine final : public project::Engine {
   Result<> inject(const std::string&, const Files&) override { return host_.step(); }
   bool is_local_only(const std::string& id) const override { return !images.at(id).dockerfile.empty(); }
   Texts describe_node() const override { return {}; }
+  Result<project::Conduct> observe(const std::string& id) const override;
   Result<project::ServiceImages> provide_images(const compose::Project& project,
                                                 const project::ImageRequest& request) override;
   Result<> tag(const std::string& image_id, const std::string& reference) override;
@@ -37,6 +38,8 @@ class MemoryEngine final : public project::Engine {
   Result<> rejoin(const std::string& id, const std::string& former_owner, const std::string& owner) override;
   Result<> stop(const compose::Project& lifecycle, const std::vector<project::Container>& stopped) override;
   Result<> start(const compose::Project& lifecycle, const std::vector<std::string>& services) override;
+  Result<> while_paused(const std::vector<std::string>& ids, Duration deadline,
+                        const std::function<Result<>()>& work) override;
 
   // The remaining members are for people and the checkers.
   SimContainer* find_container(const std::string& id_or_name);

@@ -59,7 +59,8 @@ Result<> Leader::order(HomeAction action, const HomeRelease& release, std::vecto
       if (container.is_stopped || container.started == WallTime()) order.stopped.push_back(container.id);
     const int calls = world_.random.between(0, 24);
     if (world_.random.chance(0.25)) host.calls_left = calls;
-    const Result<> result = project::carry_out_order(world_.machine(), order);
+    DataOutcome data;
+    const Result<> result = project::carry_out_order(world_.machine(), order, data);
     host.calls_left.reset();
     const bool was_killed = std::exchange(host.is_killed, false);
     world_.note(fmt::format("  order {} {}, obsolete {}: {}", name_of(action), services, obsolete,

@@ -70,6 +70,8 @@ Outcome prepare(World& world, const Leader& leader, const DeployCommand& command
       .directory = command.chosen_directory,
       .is_dry_run = command.is_dry_run,
       .pulls = command.pulls,
+      .skips_checkpoint = command.skips_checkpoint,
+      .returns_data = command.returns_data,
       .consent = {.accepts_printed = command.answer == Answer::kOnlyYesFlag,
                   .may_write = command.via == Via::kFollowedGit || command.via == Via::kBrowser}};
   leader.describe(request);

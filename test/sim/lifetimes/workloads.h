@@ -35,6 +35,8 @@ struct SimContainer {
   InodesByPath held = {};  // by its mounts
   Texts read = {};         // the files that it has read, by their paths in the container
   int owner_pid = 0;       // of the container whose network it has joined
+  WallTime paused_until = {};
+  project::Conduct conduct = {.may_have_served = false};
 
   bool runs() const { return pid != 0; }
   std::string owner_id() const;

@@ -2,6 +2,7 @@
 #pragma once
 #include "sim/lifetimes/app.h"
 #include "sim/lifetimes/engine.h"
+#include "sim/lifetimes/mover.h"
 
 namespace panal::lifetime_sim {
 
@@ -19,7 +20,7 @@ struct World {
     if (!holds && violation.empty()) violation = failure;
   }
   project::Machine machine() {
-    return {disk, engine, [this] { return host.now; }, kDataRoot, "server"};
+    return {disk, engine, mover, [this] { return host.now; }, kDataRoot, "server"};
   }
 
   sim::Random random;
@@ -27,6 +28,7 @@ struct World {
   Host host;
   MemoryDisk disk{host, "server"}, laptop{host, "laptop"};
   MemoryEngine engine{host, disk};
+  MemoryMover mover{host, disk};
 
   std::string compose_file = "compose.yaml";
   std::string directory;  // from which a person or a deployment has last created containers
