@@ -50,26 +50,29 @@ Result<std::vector<std::string>> read_sorted_names(int dir) {
 
 class TreeScanner {
  public:
-  TreeScanner(dev_t device, const EntryVisitor& visit) : device_(device), visit_(visit) {}
+  TreeScanner(dev_t device, const ScanOptions& options, const StatVisitor& visit)
+      : device_(device), options_(options), visit_(visit) {}
 
   // Visits the entry `name` of `dir`, and then everything below it. `path` is its path from the root.
   Result<> scan(int dir, const std::string& name, const std::string& path, int depth) {
+    if (options_.excluded.contains(path)) return {};
     struct stat info;
     if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
       return errno == ENOENT ? Result<>{} : fail(sys_error(errno, "stat", path));
-    if (S_ISSOCK(info.st_mode)) return {};
+    if (S_ISSOCK(info.st_mode) && !options_.includes_sockets) return {};
     if (depth > kMaxScanDepth || !is_valid_entry_path(path))
       return fail(Code::kInvalid, "the directories of the volume are nested too deeply");
     FileEntry entry{.path = path};
     set_stat_fields(entry, info);
-    if (!entry.is_directory()) return visit_(entry, dir, name);
+    if (!entry.is_directory()) return visit_(entry, info, dir, name);
 
+    if (info.st_dev != device_ && options_.skips_other_devices) return {};
     if (info.st_dev != device_)
       return fail(Code::kUnsupported, "the volume has a mount point or subvolume at " + path);
     TRY(const Fd directory, open_for_scan(dir, name));
     // The directory has been removed or replaced since the stat call.
     if (!directory) return {};
-    TRYV(visit_(entry, dir, name));
+    TRYV(visit_(entry, info, dir, name));
     TRY(const auto names, read_sorted_names(directory.get()));
     for (const auto& child : names)
       TRYV(scan(directory.get(), child, path.empty() ? child : path + "/" + child, depth + 1));
@@ -78,7 +81,8 @@ class TreeScanner {
 
  private:
   dev_t device_;
-  const EntryVisitor& visit_;
+  const ScanOptions& options_;
+  const StatVisitor& visit_;
 };
 
 FileTime to_file_time(const timespec& time) { return {time.tv_sec, static_cast<uint32_t>(time.tv_nsec)}; }
@@ -88,7 +92,17 @@ FileTime to_file_time(const timespec& time) { return {time.tv_sec, static_cast<u
 Result<> scan_tree(int root, const EntryVisitor& visit) {
   struct stat info;
   if (::fstat(root, &info) != 0) return fail(sys_error(errno, "stat"));
-  return TreeScanner(info.st_dev, visit).scan(root, ".", "", 0);
+  const auto forward = [&visit](FileEntry& entry, const struct stat&, int dir, const std::string& name) {
+    return visit(entry, dir, name);
+  };
+  return TreeScanner(info.st_dev, {}, forward).scan(root, ".", "", 0);
+}
+
+Result<> scan_entry(int dir, const std::string& name, const ScanOptions& options, const StatVisitor& visit) {
+  struct stat info;
+  if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
+    return fail(sys_error(errno, "stat", name));
+  return TreeScanner(info.st_dev, options, visit).scan(dir, name, name, 0);
 }
 
 void set_stat_fields(FileEntry& entry, const struct stat& info) {

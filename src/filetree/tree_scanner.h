@@ -1,8 +1,9 @@
 // Walks a directory that an untrusted process may be changing. It never follows a symlink, opens nothing but
-// directories, and changes no access time of a file or directory. Sockets are skipped, and so are entries
-// that disappear during the walk.
+// directories, and changes no access time of a file or directory. Entries that disappear during the walk
+// are skipped, and by default so are sockets.
 #pragma once
 #include <functional>
+#include <set>
 #include <string>
 
 #include "filetree/file_entry.h"
@@ -14,6 +15,16 @@ namespace panal {
 using EntryVisitor = std::function<Result<>(FileEntry& entry, int dir, const std::string& name)>;
 // Visits the entries in the order of manifests. It fails at a directory on another file system or subvolume.
 Result<> scan_tree(int root, const EntryVisitor& visit);
+
+struct ScanOptions {
+  std::set<std::string> excluded = {};  // These paths are not accessed at all.
+  bool includes_sockets = false;
+  bool skips_other_devices = false;  // Otherwise, the scan fails at such a directory.
+};
+using StatVisitor =
+    std::function<Result<>(FileEntry& entry, const struct stat& info, int dir, const std::string& name)>;
+// Like scan_tree(), but starts at the file or directory `name` of `dir`, with which all paths begin.
+Result<> scan_entry(int dir, const std::string& name, const ScanOptions& options, const StatVisitor& visit);
 
 // Sets the fields that come from stat().
 void set_stat_fields(FileEntry& entry, const struct stat& info);

@@ -98,13 +98,27 @@ struct TreeSurvey {
 
 // Where a LocalCopyJob puts the copy, below its `dir`.
 inline constexpr const char* kLocalCopyData = "/data";
+// The copier's record has the copy's path with this suffix. Whoever else changes the copy removes it first.
+inline constexpr const char* kLocalCopyRecordSuffix = ".panal-record";
 
-// The temporary copy of a directory or a file. Running the job again updates the copy, unless it has failed.
+// The space that a copy leaves free: a share of its file system, up to a limit.
+struct SpaceReserve {
+  uint64_t percent = 10, max_bytes = INT64_MAX;
+  uint64_t bytes_of(uint64_t total_bytes) const { return std::min(total_bytes / 100 * percent, max_bytes); }
+};
+
+// The copy of a directory or a file. Running the job again updates the copy.
 struct LocalCopyJob {
   std::string source, dir;  // `source` must have no symbolic link.
   int64_t allocated_bytes = 0;
   // A file with a ctime before this Unix time gets another one with its next change.
   int64_t settled_before_seconds = 0;
+  std::vector<std::string> excluded = {};  // relative to `source`
+  SpaceReserve reserve = {};
+  std::string disk_name = "the data root's disk";  // for the error about the reserve
+  // A checkpoint may replace its source. It is synced, has the sockets and SELinux labels, and leaves out
+  // other file systems instead of failing. Its `dir` must exist, and have no symbolic link.
+  bool is_checkpoint = false;
 };
 
 template <class A>
@@ -113,6 +127,11 @@ void fields(A& a, LocalCopyJob& job) {
   a("dir", job.dir);
   a("allocated_bytes", job.allocated_bytes);
   a("settled_before_seconds", job.settled_before_seconds);
+  a("excluded", job.excluded);
+  a("reserve_percent", job.reserve.percent);
+  a("reserve_max_bytes", job.reserve.max_bytes);
+  a("disk_name", job.disk_name);
+  a("is_checkpoint", job.is_checkpoint);
 }
 
 class BackupHost {

@@ -42,7 +42,9 @@
 //
 // Off-site backups, with a ResticJob (io/backup_host.h) of SIZE bytes at the start of stdin:
 //   restic SIZE RESTIC SSH  Runs the program RESTIC, which gets the rest of stdin. SSH may be empty.
-//   local-copy JOB          Creates or updates the copy that the LocalCopyJob JOB describes.
+//
+// Backups and checkpoints, where JOB is a LocalCopyJob (io/backup_host.h):
+//   local-copy JOB          Creates or updates the copy; prints the size of the files that it has passed.
 //
 // The exit status is 2 for invalid input, 3 for a missing path, 4 for a read-only path and 1 otherwise.
 #include <locale.h>

@@ -11,7 +11,8 @@
 #include "project/home/order.h"
 #include "project/home/prepare.h"
 #include "project/machine/local_disk.h"
-#include "project/state/store.h"
+#include "project/machine/local_mover.h"
+#include "project/state/data_sets.h"
 
 namespace panal::home {
 
@@ -85,11 +86,19 @@ std::string read_failure_output(const compose::Context& ctx, const stacks::HomeO
   return {};
 }
 
-Result<std::string> respond_to_order(const compose::Context& ctx, const project::Machine& machine) {
+// One write keeps the line whole. The order continues if nobody reads it.
+void print_report(const std::string& text) {
+  std::string line = to_utf8(text);
+  std::ranges::replace(line, '\n', ' ');
+  (void)write_all(STDOUT_FILENO, line + "\n");
+}
+
+Result<std::string> respond_to_order(const compose::Context& ctx, project::Machine machine) {
   TRY(const auto order, read_request<project::Order>());
+  machine.report = print_report;
   stacks::HomeResult result;
   if (order.action == HomeAction::kRestore) result.output = read_failure_output(ctx, order);
-  if (const Result<> done = project::carry_out_order(machine, order); !done)
+  if (const Result<> done = project::carry_out_order(machine, order, result.data); !done)
     result.error = to_utf8(done.error().message);
   return encode_json(result);
 }
@@ -117,11 +126,16 @@ int run_home_agent(const std::string& bin_dir, std::span<const std::string> argu
     TRY(client::Address address, client::resolve_address(config, connection));
     const compose::Context ctx{client::Client(std::move(address), {}, ""), config, bin_dir, connection};
     const std::unique_ptr<project::Engine> engine = make_client_engine(ctx);
-    const project::Machine machine{project::local_disk(), *engine, cli::wall_time_now, arguments[1],
-                                   project::read_host_name()};
+    const std::unique_ptr<project::DataMover> mover = project::make_local_mover(bin_dir, arguments[1]);
+    const project::Machine machine{project::local_disk(), *engine,      *mover,
+                                   cli::wall_time_now,    arguments[1], project::read_host_name()};
     if (arguments[2] == "prepare") return respond_to_preparation(machine);
     if (arguments[2] == "upload") return receive_contents(machine);
     if (arguments[2] == "converge") return respond_to_order(ctx, machine);
+    if (arguments[2] == "expire") {
+      TRYV(project::expire_checkpoints(machine));
+      return "{}";
+    }
     if (arguments[2] == "copy" || arguments[2] == "restore" || arguments[2] == "complete")
       return respond_to_backup(machine, arguments[2]);
     TRY(const auto request, read_request<project::OperationRequest>());

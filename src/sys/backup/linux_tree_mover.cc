@@ -51,8 +51,17 @@ struct DirEntry {
 
 std::string path_of_open_dir(int fd) { return "/proc/self/fd/" + std::to_string(fd) + "/"; }
 std::string last_component(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+std::string parent_path(const std::string& path) {
+  return path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+}
 Result<Fd> open_parent_dir(const std::string& path) {
-  return DirEntry{AT_FDCWD, path.substr(0, std::max<size_t>(path.rfind('/'), 1))}.open_dir();
+  return DirEntry{AT_FDCWD, parent_path(path)}.open_dir();
+}
+
+// Some network file systems cannot sync a directory.
+Result<> sync_open_dir(int fd, const std::string& name) {
+  if (::fsync(fd) == 0 || errno == EINVAL || errno == ENOTSUP) return {};
+  return fail(sys_error(errno, "sync", name));
 }
 
 std::vector<std::string> list_attribute_names(int fd) {
@@ -102,8 +111,8 @@ Result<> move_entries_below(int from, int to, const std::vector<std::string>& ke
     (void)::unlinkat(from, name.c_str(), AT_REMOVEDIR);  // It stays if it has a kept path.
   }
   TRYV(copy_metadata(from, to, own, prefix + "."));
-  (void)::fsync(to);  // Some network file systems cannot sync a directory.
-  return {};
+  TRYV(sync_open_dir(to, prefix + "."));
+  return sync_open_dir(from, prefix + ".");
 }
 
 Result<> copy_special_file(const DirEntry& from, const DirEntry& to, const struct stat& info) {
@@ -183,7 +192,7 @@ Result<std::string> LinuxTreeMover::place(const std::string& from, const std::st
   Result<> placed = exchange();
   if (!placed) remove_staged();
   TRYV(std::move(placed));
-  (void)::fsync(dir.get());  // Some network file systems cannot sync a directory.
+  (void)sync_open_dir(dir.get(), to);  // The files are in place.
   return first_saved;
 }
 
@@ -191,6 +200,46 @@ Result<> LinuxTreeMover::remove_file(const std::string& path) {
   TRY(const Fd dir, open_parent_dir(path));
   if (::unlinkat(dir.get(), last_component(path).c_str(), 0) == 0 || errno == ENOENT) return {};
   return fail(sys_error(errno, "remove", path));
+}
+
+Result<> make_synced_dirs(const std::string& path) {
+  const Result<Fd> existing = DirEntry{AT_FDCWD, path}.open_dir();
+  if (existing) return {};
+  if (existing.error().code != Code::kNotFound) return fail(existing.error());
+  TRYV(make_synced_dirs(parent_path(path)));
+  TRY(const Fd parent, open_parent_dir(path));
+  TRYV((DirEntry{parent.get(), last_component(path)}.create_dir()));
+  return sync_open_dir(parent.get(), parent_path(path));
+}
+
+Result<> move_synced(const std::string& from, const std::string& to, const std::vector<std::string>& kept) {
+  const Result<Fd> moved = DirEntry{AT_FDCWD, from}.open(O_PATH | O_NOFOLLOW);
+  if (!moved && moved.error().code != Code::kNotFound) return fail(moved.error());
+  if (!moved) {
+    TRYV((DirEntry{AT_FDCWD, to}.open(O_PATH | O_NOFOLLOW)));
+  } else if (struct stat info{}; ::fstat(moved->get(), &info) == 0 && S_ISDIR(info.st_mode)) {
+    TRYV(make_synced_dirs(to));
+    return LinuxTreeMover().move_entries(from, to, kept);
+  }
+
+  TRYV(make_synced_dirs(parent_path(to)));
+  TRY(const Fd destination, open_parent_dir(to));
+  if (moved) {
+    TRY(const Fd source, open_parent_dir(from));
+    TRYV((DirEntry{source.get(), last_component(from)}.rename_to({destination.get(), last_component(to)})));
+    TRYV(sync_open_dir(source.get(), from));
+  }
+  return sync_open_dir(destination.get(), to);
+}
+
+Result<> remove_synced(const std::string& path) {
+  const Result<Fd> parent = open_parent_dir(path);
+  if (!parent) return parent.error().code == Code::kNotFound ? Result<>{} : fail(parent.error());
+  const DirEntry entry{parent->get(), last_component(path)};
+  if (!entry.stat()) return errno == ENOENT ? Result<>{} : fail(sys_error(errno, "stat", path));
+  if (const Result<> removed = remove_tree(path_of_open_dir(entry.dir) + entry.name); !removed)
+    return fail(wrap(path, removed.error()));
+  return sync_open_dir(entry.dir, path);
 }
 
 }  // namespace panal

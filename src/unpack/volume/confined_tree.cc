@@ -191,6 +191,20 @@ Result<> ConfinedTree::set_times(const FileEntry& entry) {
   return {};
 }
 
+Result<> ConfinedTree::copy_selinux_label(int dir, const std::string& name, const std::string& path) {
+  constexpr const char* kKey = "security.selinux";
+  std::array<char, 4096> label;
+  TRY(const std::string source, path_in_directory(dir, name));
+  const ssize_t size = ::lgetxattr(source.c_str(), kKey, label.data(), label.size());
+  if (size <= 0) return {};
+  TRY(const Location location, locate(path));
+  TRY(const std::string file, path_in_directory(location.dir, location.name));
+  // A mount with the option `context` has one label for all files.
+  if (::lsetxattr(file.c_str(), kKey, label.data(), static_cast<size_t>(size), 0) != 0 && errno != ENOTSUP)
+    return fail(sys_error(errno, "set the SELinux label of", path));
+  return {};
+}
+
 Result<> ConfinedTree::sync() {
   if (::syncfs(root_.get()) != 0) return fail(sys_error(errno, "syncfs"));
   return {};

@@ -31,7 +31,7 @@ class ConfinedTree {
   // These replace whatever is at the path. Only make_directory() keeps an existing directory.
   Result<> make_directory(const std::string& path);
   Result<Fd> create_file(const std::string& path);
-  // Creates a symlink, a FIFO or a device with its metadata.
+  // Creates a symlink, a FIFO, a socket or a device with its metadata.
   Result<> create_special(const FileEntry& entry);
   Result<> link(const std::string& target, const std::string& path);
   // Moves `name` from a directory outside the tree. It does nothing if that name no longer exists.
@@ -40,6 +40,8 @@ class ConfinedTree {
   // Sets the owner, mode, attributes and times of an existing entry of the same type.
   Result<> set_metadata(FileEntry entry);
   Result<> set_times(const FileEntry& entry);
+  // Gives the path the label of `name` in a directory outside the tree, if that has one.
+  Result<> copy_selinux_label(int dir, const std::string& name, const std::string& path);
   // Syncs the whole file system, which is much faster than syncing many files.
   Result<> sync();
 

@@ -1,204 +1,280 @@
-// Creates or updates the temporary copy from which a backup uploads a busy directory or file. The sandbox has
-// only the source, read-only, and the copy. Nothing is synced, because no copy is used after a crash.
+// Creates or updates the copy of a directory or a file, for a backup or a checkpoint. The sandbox has only
+// the source, read-only, and the copy's directory.
+//
+// A record of the copied files exists only while it is true: it is removed before the first change, and
+// written after the last. A checkpoint is synced at both points. A copy without a record is replaced.
 #include <fcntl.h>
 #include <fmt/core.h>
-#include <linux/fs.h>
 #include <linux/openat2.h>
 #include <poll.h>
-#include <sys/ioctl.h>
-#include <sys/statvfs.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
 
 #include <map>
+#include <set>
 
 #include "base/in_root.h"
 #include "base/json.h"
-#include "base/text.h"
 #include "filetree/tree_scanner.h"
-#include "io/backup_host.h"
 #include "unpack/commands.h"
+#include "unpack/paths.h"
 #include "unpack/sandbox.h"
 #include "unpack/tree_walk.h"
-#include "unpack/volume/confined_tree.h"
+#include "unpack/volume/copy_record.h"
+#include "unpack/volume/copy_writer.h"
 #include "unpack/volume/space_guard.h"
-#include "unpack/volume/sparse_file.h"
 
 namespace panal {
 namespace {
 
-constexpr const char* kCopiedFilesPath = "/copy/files";
-constexpr size_t kMaxCopiedFilesBytes = 256 << 20;
-// A copy leaves one of this many blocks and inodes of its file system free.
-constexpr uint64_t kFreeShareDivisor = 10;
-
-// The source of one name in the copy.
-struct CopiedFile {
-  std::string identity;  // the device, inode and type
-  std::string ctime;     // empty if the file may have changed since without getting another one
-};
-using CopiedFiles = std::map<std::string, CopiedFile>;  // by path
-
-Result<CopiedFiles> read_copied_files() {
-  CopiedFiles files;
-  if (!exists(kCopiedFilesPath)) return files;
-  TRY(const std::string text, read_file(kCopiedFilesPath, kMaxCopiedFilesBytes));
-  const std::vector<std::string> parts = split(text, '\0');
-  for (size_t i = 0; i + 2 < parts.size(); i += 3) files[parts[i]] = {parts[i + 1], parts[i + 2]};
-  return files;
-}
+// The name of the source in /source, and of its copy in /copy. All paths of entries begin with it.
+const std::string kCopiedName = kLocalCopyData + 1;
+const std::string kCopyRecordName = kCopiedName + kLocalCopyRecordSuffix;
+constexpr size_t kMaxCopyRecordBytes = 384 << 20;
+// A record of this size takes no more digests, which leaves the rest for names.
+constexpr size_t kMaxRecordedDigestBytes = 128 << 20;
 
 class LocalCopier {
  public:
-  LocalCopier(const LocalCopyJob& job, ConfinedTree tree, CopiedFiles earlier)
+  LocalCopier(const LocalCopyJob& job, ConfinedTree& tree, const CopyRecord& earlier, std::string_view epoch)
       : job_(job),
-        tree_(std::move(tree)),
-        unvisited_(std::move(earlier)),
-        unchecked_bytes_(unvisited_.empty() ? job.allocated_bytes : 0) {}
+        tree_(tree),
+        writer_(job, tree, earlier.key, /*is_new=*/earlier.files.empty()),
+        unvisited_(earlier.files),
+        has_valid_ctimes_(earlier.epoch == epoch),
+        record_(epoch, earlier.key) {}
 
-  Result<> visit(FileEntry& entry, int dir, const std::string& name);
+  // Removes the record, unless that has been done.
+  Result<> begin_change(const std::string& path);
+  Result<> visit(FileEntry& entry, const struct stat& info, int dir, const std::string& name);
   Result<> finish();
 
  private:
-  Result<bool> copy_entry(FileEntry& entry, int dir, const std::string& name, bool has_copy);
-  Result<> copy_data(SparseFile from, int to, int64_t size_bytes);
-  Result<> check_may_write(int64_t bytes) const;
+  struct FirstLink {
+    std::string path;
+    bool is_new = false;  // Its copy has another inode than after the earlier run.
+  };
+
+  Result<const CopiedFile*> advance_to(const std::string& path);
+  Result<> remove(const std::string& path);
+  Result<> link(const FirstLink& first, const std::string& path, const CopiedFile* earlier);
+  Result<std::optional<std::string>> copy_entry(FileEntry& entry, int dir, const std::string& name,
+                                                const CopiedFile* earlier);
+  Result<> prepare_source(const FileEntry& entry, int fd) const;
+  bool is_settled(const FileEntry& entry) const { return entry.ctime.seconds < job_.settled_before_seconds; }
 
   const LocalCopyJob& job_;
-  ConfinedTree tree_;
-  CopiedFiles unvisited_;    // of the earlier run
-  int64_t unchecked_bytes_;  // what a new copy needs unless it has reflinks
-  std::string copied_files_;
-  std::map<std::string, std::string> first_links_;  // paths by identity
+  ConfinedTree& tree_;
+  CopyWriter writer_;
+  std::span<const CopiedFile> unvisited_;  // of the earlier run
+  bool has_valid_ctimes_;
+  CopyRecordWriter record_;
+  std::map<std::pair<dev_t, ino_t>, FirstLink> first_links_;
   std::vector<FileEntry> directories_;
+  std::set<std::string> changed_directories_;
 };
 
-Result<> LocalCopier::check_may_write(int64_t bytes) const {
-  // A pipe without a reader reports an error, whichever events are requested.
-  if (pollfd output{1, 0, 0}; ::poll(&output, 1, 0) > 0)
-    return fail(Code::kCancelled, "the daemon has ended");
-  struct statvfs disk{};
-  if (::fstatvfs(tree_.root(), &disk) != 0) return fail(sys_error(errno, "statvfs"));
-  if (disk.f_bavail <= disk.f_blocks / kFreeShareDivisor + static_cast<uint64_t>(bytes) / disk.f_frsize ||
-      disk.f_favail < disk.f_files / kFreeShareDivisor)
-    return fail(Code::kInternal, "it would leave less than 10% of the data root's disk free");
+Result<> LocalCopier::begin_change(const std::string& path) {
+  if (changed_directories_.empty()) {
+    TRYV(tree_.remove(kCopyRecordName));
+    if (job_.is_checkpoint && ::fsync(tree_.root()) != 0) return fail(sys_error(errno, "sync", job_.dir));
+  }
+  changed_directories_.insert(parent_dir(path));
   return {};
 }
 
-// Writes only the chunks that differ, because reading is much faster.
-Result<> LocalCopier::copy_data(SparseFile from, int to, int64_t size_bytes) {
-  if (::ftruncate(to, size_bytes) != 0) return fail(sys_error(errno, "truncate"));
-  if (::ioctl(to, FICLONE, from.fd()) == 0) return {};
-  TRYV(check_may_write(std::exchange(unchecked_bytes_, 0)));
-  // With clean pages, a write through a memory map sets the ctime. A failure could only hide a warning.
-  (void)::sync_file_range(from.fd(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
-
-  int64_t position = 0;
-  std::string copied;
-  const auto copy_chunk = [&](const FileChunk& chunk) -> Result<> {
-    if (chunk.offset > position) TRYV(punch_hole(to, {position, chunk.offset}));
-    position = chunk.offset + std::ssize(chunk.bytes);
-    copied.resize(chunk.bytes.size());
-    TRYV(read_exactly(to, chunk.offset, copied));
-    if (copied == chunk.bytes) return {};
-    TRYV(check_may_write(std::ssize(chunk.bytes)));
-    return write_at(to, chunk.offset, chunk.bytes);
-  };
-  TRYV(from.for_each_chunk({0, size_bytes}, copy_chunk));
-  return position < size_bytes ? punch_hole(to, {position, size_bytes}) : Result<>{};
+Result<> LocalCopier::remove(const std::string& path) {
+  TRYV(begin_change(path));
+  // These two errors mean that its directory has been removed or replaced.
+  const Result<> removed = tree_.remove(path);
+  if (!removed && removed.error().code != Code::kNotFound && removed.error().code != Code::kInvalid)
+    return removed;
+  return {};
 }
 
-// Returns false, and changes nothing, if the entry has vanished.
-Result<bool> LocalCopier::copy_entry(FileEntry& entry, int dir, const std::string& name, bool has_copy) {
-  TRYV(check_may_write(kFileOverheadBytes));
+// Removes the entries that the scan has passed without finding them. Returns the record of the path, or null.
+Result<const CopiedFile*> LocalCopier::advance_to(const std::string& path) {
+  while (!unvisited_.empty()) {
+    const CopiedFile& next = unvisited_.front();
+    if (next.path != path && path_precedes(path, next.path)) break;
+    unvisited_ = unvisited_.subspan(1);
+    if (next.path == path) return &next;
+    TRYV(remove(std::string(next.path)));
+  }
+  return nullptr;
+}
+
+Result<> LocalCopier::link(const FirstLink& first, const std::string& path, const CopiedFile* earlier) {
+  record_.add({.path = path, .first_link = first.path});
+  if (earlier && earlier->first_link == first.path && !first.is_new) return {};
+  TRYV(begin_change(path));
+  return tree_.link(first.path, path);
+}
+
+// A write through a memory map sets the ctime only if the page is clean.
+Result<> LocalCopier::prepare_source(const FileEntry& entry, int fd) const {
+  constexpr unsigned kStart = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+  // A backup has synced the file system, so a failure could only hide its warning about changed files.
+  if (!job_.is_checkpoint)
+    (void)::sync_file_range(fd, 0, 0, kStart);
+  else if (is_settled(entry) && ::sync_file_range(fd, 0, 0, kStart | SYNC_FILE_RANGE_WAIT_AFTER) != 0)
+    return fail(sys_error(errno, "sync", entry.path));
+  return {};
+}
+
+// Returns the digests of the entry's data, or nullopt if it has vanished. `earlier` is null unless the copy
+// is of the same inode.
+Result<std::optional<std::string>> LocalCopier::copy_entry(FileEntry& entry, int dir, const std::string& name,
+                                                           const CopiedFile* earlier) {
+  TRYV(writer_.check_space(kFileOverheadBytes));
+  TRYV(begin_change(entry.path));
   const auto details = read_entry_details(entry, dir, name);
   if (!details && details.error().code != Code::kNotFound) return fail(details.error());
+  std::string digests;
   // The scan continues in a directory that has been renamed.
   if (entry.is_directory()) {
     TRYV(tree_.make_directory(entry.path));
+    changed_directories_.insert(entry.path);
   } else if (!details) {
-    return false;
+    return std::nullopt;
   } else if (entry.is_regular()) {
     struct stat info{};
     info.st_mode = entry.mode;
     TRY(Fd source, open_entry(dir, name, info));
-    if (!source) return false;
-    TRY(const Fd file, has_copy ? tree_.open_file(entry.path, O_RDWR) : tree_.create_file(entry.path));
-    TRYV(copy_data(SparseFile(std::move(source)), file.get(), entry.size));
+    if (!source) return std::nullopt;
+    TRYV(prepare_source(entry, source.get()));
+    TRY(const Fd file, earlier ? tree_.open_file(entry.path, O_RDWR) : tree_.create_file(entry.path));
+    TRY(digests, writer_.write(SparseFile(std::move(source)), file.get(), entry.size,
+                               earlier ? earlier->digests : ""));
+    writer_.add_unsynced(entry.path);
   } else {
     TRYV(tree_.create_special(entry));
-    return true;
   }
   TRYV(tree_.set_metadata(entry));
-  return true;
+  if (job_.is_checkpoint) TRYV(tree_.copy_selinux_label(dir, name, entry.path));
+  return digests;
 }
 
-Result<> LocalCopier::visit(FileEntry& entry, int dir, const std::string& name) {
-  // A file that is a mount point has a device of its own.
-  struct stat info{};
-  if (!entry.is_directory() && ::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
-    return errno == ENOENT ? Result<>{} : fail(sys_error(errno, "stat", entry.path));
-  CopiedFile file{fmt::format("{}:{}:{}", info.st_dev, entry.inode, entry.type()),
-                  fmt::format("{}.{}", entry.ctime.seconds, entry.ctime.nanoseconds)};
-  const auto earlier = unvisited_.find(entry.path);
-  const bool has_copy = earlier != unvisited_.end() && earlier->second.identity == file.identity;
-
-  if (const auto first = first_links_.find(file.identity); first != first_links_.end()) {
-    TRYV(tree_.link(first->second, entry.path));
-    file = {};  // The next run must not write through this name.
-  } else if (!has_copy || earlier->second.ctime != file.ctime) {
-    TRY(const bool still_exists, copy_entry(entry, dir, name, has_copy));
-    if (!still_exists) return {};
+Result<> LocalCopier::visit(FileEntry& entry, const struct stat& info, int dir, const std::string& name) {
+  if (record_.size_bytes() > kMaxCopyRecordBytes) return fail(Code::kTooLarge, "it has too many files");
+  TRY(const CopiedFile* earlier, advance_to(entry.path));
+  const bool has_links = info.st_nlink > 1 && !entry.is_directory();
+  const std::pair identity(info.st_dev, info.st_ino);
+  if (const auto first = first_links_.find(identity); has_links && first != first_links_.end()) {
+    writer_.skip(entry.size);
+    return link(first->second, entry.path, earlier);
   }
 
-  if (info.st_nlink > 1) first_links_.emplace(file.identity, entry.path);
+  // The record of a later hard link has no type, so nothing is written through that name.
+  if (earlier && (earlier->inode != entry.inode || earlier->type != entry.type())) earlier = nullptr;
+  const bool is_current = earlier && has_valid_ctimes_ && earlier->ctime == entry.ctime;
+  std::optional<std::string> digests;
+  if (is_current) {
+    writer_.skip(entry.size);
+  } else {
+    TRY(digests, copy_entry(entry, dir, name, earlier));
+    if (!digests) return remove(entry.path);
+  }
+
+  CopiedFile file{.path = entry.path, .inode = entry.inode, .type = entry.type()};
+  if (is_current || is_settled(entry)) file.ctime = entry.ctime;
+  if (record_.size_bytes() < kMaxRecordedDigestBytes) file.digests = is_current ? earlier->digests : *digests;
+  record_.add(file);
+  if (has_links) first_links_[identity] = {entry.path, !is_current && !(earlier && entry.is_regular())};
   if (entry.is_directory())
     directories_.push_back({.path = entry.path, .atime = entry.atime, .mtime = entry.mtime});
-  if (entry.ctime.seconds >= job_.settled_before_seconds) file.ctime.clear();
-  copied_files_ += entry.path + '\0' + file.identity + '\0' + file.ctime + '\0';
-  unvisited_.erase(entry.path);
-  if (copied_files_.size() > kMaxCopiedFilesBytes) return fail(Code::kTooLarge, "it has too many files");
   return {};
 }
 
 Result<> LocalCopier::finish() {
-  for (const auto& [path, file] : unvisited_) {
-    // These two errors mean that its directory has been removed or replaced.
-    auto removed = tree_.remove(path);
-    if (!removed && removed.error().code != Code::kNotFound && removed.error().code != Code::kInvalid)
-      return removed;
+  for (const CopiedFile& file : unvisited_) TRYV(remove(std::string(file.path)));
+  writer_.finish_progress();
+  if (changed_directories_.empty()) return {};
+
+  for (const FileEntry& directory : directories_) {
+    if (!changed_directories_.contains(directory.path)) continue;
+    TRYV(tree_.set_times(directory));
+    writer_.add_unsynced(directory.path);
   }
-  for (const FileEntry& directory : directories_) TRYV(tree_.set_times(directory));
-  TRYV(check_may_write(std::ssize(copied_files_)));
-  return write_file(kCopiedFilesPath, copied_files_);
+  writer_.add_unsynced("");
+  if (job_.is_checkpoint) TRYV(writer_.sync());
+  // The record needs no sync, because it has a checksum.
+  const std::string text = record_.finish();
+  TRYV(writer_.check_space(std::ssize(text)));
+  TRY(const Fd file, tree_.create_file(kCopyRecordName));
+  return write_all(file.get(), text);
 }
 
-// Returns whether the source is a directory. A container may replace a part of its path at any moment.
-Result<bool> enter_local_copy_sandbox(const LocalCopyJob& job) {
-  const std::string mount_point = std::string("/source") + kLocalCopyData;
+// A container may replace a part of either path at any moment. Returns the source's device.
+Result<dev_t> enter_local_copy_sandbox(const LocalCopyJob& job) {
+  if (!job.is_checkpoint) TRYV(make_dirs(job.dir));
   const Fd source = open_resolved(AT_FDCWD, job.source, O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
-  struct stat wanted{}, mounted{};
-  if (!source || ::fstat(source.get(), &wanted) != 0) return fail(sys_error(errno, "open", job.source));
+  if (!source) return fail(sys_error(errno, "open", job.source));
+  const Fd copy = open_resolved(AT_FDCWD, job.dir, O_PATH | O_DIRECTORY | O_CLOEXEC,
+                                job.is_checkpoint ? RESOLVE_NO_SYMLINKS : 0);
+  if (!copy) return fail(sys_error(errno, "open", job.dir));
+  const std::string mount_point = "/source/" + kCopiedName;
   TRYV(enter_sandbox({.binds = {{job.source, mount_point, true}, {job.dir, "/copy", false}}},
                      XattrAccess::kTrusted));
-  if (::stat(mount_point.c_str(), &mounted) != 0 || mounted.st_dev != wanted.st_dev ||
-      mounted.st_ino != wanted.st_ino || !(S_ISDIR(mounted.st_mode) || S_ISREG(mounted.st_mode)))
-    return fail(Code::kConflict, job.source + " was replaced during the backup");
-  return S_ISDIR(mounted.st_mode);
+
+  struct stat wanted{}, mounted{};
+  const auto is_mounted = [&](const Fd& file, const std::string& path) {
+    return ::fstat(file.get(), &wanted) == 0 && ::stat(path.c_str(), &mounted) == 0 &&
+           mounted.st_dev == wanted.st_dev && mounted.st_ino == wanted.st_ino;
+  };
+  if (!is_mounted(copy, "/copy")) return fail(Code::kConflict, job.dir + " was replaced during the copy");
+  if (!is_mounted(source, mount_point))
+    return fail(Code::kConflict, job.source + " was replaced during the copy");
+  if (!S_ISDIR(mounted.st_mode) && !S_ISREG(mounted.st_mode))
+    return fail(Code::kConflict, job.source + " is neither a directory nor a regular file");
+  return mounted.st_dev;
+}
+
+Result<> end_with_parent() {
+  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return fail(sys_error(errno, "prctl"));
+  // It may have ended already. A pipe without a reader reports an error, whichever events are requested.
+  if (pollfd output{STDOUT_FILENO, 0, 0}; ::poll(&output, 1, 0) > 0)
+    return fail(Code::kCancelled, "the parent process has ended");
+  return {};
+}
+
+// Returns an empty string unless there is a record, and a copy beside it.
+std::string read_copy_record(ConfinedTree& tree) {
+  const Result<Fd> file = tree.open_file(kCopyRecordName, O_RDONLY);
+  if (!file || !exists("/copy/" + kCopiedName)) return {};
+  return read_all(file->get(), 2 * kMaxCopyRecordBytes).value_or("");
 }
 
 }  // namespace
 
 Result<> update_local_copy(const std::string& job_json) {
   TRY(const auto job, decode_json<LocalCopyJob>(job_json));
-  TRYV(make_dirs(job.dir));
-  TRY(const bool is_directory, enter_local_copy_sandbox(job));
-  // A single file is the only entry of its directory in the sandbox.
-  const std::string root = is_directory ? kLocalCopyData : "";
-  if (!exists("/copy" + root)) TRYV(make_dirs("/copy" + root));
-  TRY(const ConfinedTree source, ConfinedTree::open("/source" + root));
-  TRY(ConfinedTree copy, ConfinedTree::open("/copy" + root));
-  TRY(CopiedFiles earlier, read_copied_files());
-  LocalCopier copier(job, std::move(copy), std::move(earlier));
-  TRYV(scan_tree(source.root(), std::bind_front(&LocalCopier::visit, &copier)));
+  // After a power cut, a source may have lost data and kept its ctime.
+  TRY(const std::string boot_id, read_file("/proc/sys/kernel/random/boot_id"));
+  TRY(const dev_t device, enter_local_copy_sandbox(job));
+  TRYV(end_with_parent());
+  TRY(const ConfinedTree source, ConfinedTree::open("/source"));
+  TRY(ConfinedTree copy, ConfinedTree::open("/copy"));
+  // A killed run may still be inside a write.
+  if (::flock(copy.root(), LOCK_EX) != 0) return fail(sys_error(errno, "lock", job.dir));
+
+  const std::string text = read_copy_record(copy), epoch = fmt::format("{}{}", boot_id, device);
+  std::string new_key(kCopyBlockBytes, '\0');
+  if (::getrandom(new_key.data(), new_key.size(), 0) != std::ssize(new_key))
+    return fail(sys_error(errno, "getrandom"));
+  const CopyRecord earlier =
+      CopyRecord::parse(text).value_or(CopyRecord{.epoch = {}, .key = new_key, .files = {}});
+  LocalCopier copier(job, copy, earlier, epoch);
+  if (earlier.files.empty()) {
+    TRYV(copier.begin_change(kCopiedName));
+    TRYV(copy.remove(kCopiedName));
+  }
+
+  ScanOptions options{.includes_sockets = job.is_checkpoint, .skips_other_devices = job.is_checkpoint};
+  for (const std::string& path : job.excluded) options.excluded.insert(kCopiedName + "/" + path);
+  TRYV(scan_entry(source.root(), kCopiedName, options, std::bind_front(&LocalCopier::visit, &copier)));
   return copier.finish();
 }
 

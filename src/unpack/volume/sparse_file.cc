@@ -74,11 +74,14 @@ Result<> SparseFile::for_each_chunk(FileRange range, const std::function<Result<
     const int64_t aligned = data.begin / kVolumeChunkBytes * kVolumeChunkBytes;
     const int64_t end = aligned + std::min(kVolumeChunkBytes, range.end - aligned);
     chunk.offset = std::max(aligned, range.begin);
-    chunk.bytes.assign(end - chunk.offset, '\0');
+    chunk.bytes.resize(end - chunk.offset);
     chunk.data.clear();
     data.end = std::min(data.end, end);
+    if (data.length() < std::ssize(chunk.bytes)) std::memset(chunk.bytes.data(), 0, chunk.bytes.size());
     while (data.length() > 0) {
-      TRYV(read_at(fd_.get(), data.begin, chunk.bytes.data() + (data.begin - chunk.offset), data.length()));
+      char* const bytes = chunk.bytes.data() + (data.begin - chunk.offset);
+      TRY(const size_t count, read_at(fd_.get(), data.begin, bytes, data.length()));
+      std::memset(bytes + count, 0, data.length() - count);
       chunk.data.push_back(data);
       TRY(data, next_data({data.end, end}));
     }
