@@ -119,7 +119,8 @@ class DirectoryRestorer {
         disk_(machine.disk),
         request_(request),
         store_(machine, request.project),
-        saved_machine_{machine.disk, machine.engine, machine.now, request.copy_root, machine.hostname},
+        saved_machine_{machine.disk, machine.engine,    machine.mover,
+                       machine.now,  request.copy_root, machine.hostname},
         saved_(saved_machine_, request.project) {}
 
   Result<HomeBackupResponse> run() && {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "project/home/data_undo.h"
 #include "project/home/proposal.h"
 #include "project/home/steps.h"
 #include "project/state/capture.h"
@@ -27,8 +28,13 @@ bool is_listed(const std::vector<std::string>& names, const std::string& name) {
 // A service that returns after an undo gets the directory that the deployment had given it.
 class OrderRunner {
  public:
-  OrderRunner(const Machine& machine, const Order& order)
-      : machine_(machine), order_(order), store_(machine, order.project) {}
+  OrderRunner(const Machine& machine, const Order& order, DataOutcome& outcome)
+      : machine_(machine),
+        order_(order),
+        outcome_(outcome),
+        store_(machine, order.project),
+        services_(order.services),
+        data_(machine, store_, order.deployment, goal_.release) {}
 
   Result<> run() {
     TRY(const Fd lock, store_.lock());
@@ -37,23 +43,29 @@ class OrderRunner {
       TRY(const Fd files_lock, store_.lock_files(ledger.root));
       TRYV(finish_writes(machine_, store_, ledger));
     }
+    TRYV(data_.finish_exchange());
     is_first_ = ledger.deployment != order_.deployment;
     if (is_first_) {
       TRY(intent_, store_.read_intent(order_.action, order_.release));
     }
-    TRY(const HomeRelease last, store_.read_last_release());
-    TRY(home_, survey_home(machine_, store_, intent_ ? intent_->previous : last));
+    TRY(last_, store_.read_last_release());
+    TRYV(survey());
     goal_.obsolete = order_.obsolete;
     if (order_.action == HomeAction::kPrune) return prune();
 
     TRYV(choose_goal());
-    TRYV(plan_and_write_files(last));
+    TRYV(plan_and_write_files());
     const Result<> converged = converge();
     if (is_first_ && order_.action == HomeAction::kDeploy) collect();
     return converged;
   }
 
  private:
+  Result<> survey() {
+    TRY(home_, survey_home(machine_, store_, intent_ ? intent_->previous : last_));
+    return {};
+  }
+
   Result<> choose_goal() {
     goal_.intent = intent_.value_or(Intent());
     goal_.stopped = list_stopped_services(order_.release);
@@ -63,8 +75,9 @@ class OrderRunner {
       is_undo_ = snapshot_.deployment == order_.deployment;
     }
     if (is_undo_) return choose_undo();
+    if (order_.action == HomeAction::kReturn) TRYV(take_back_data());
     if (order_.action == HomeAction::kReturn || !is_first_)
-      goal_.file_users = order_.action == HomeAction::kReturn ? order_.services : std::vector<std::string>();
+      goal_.file_users = order_.action == HomeAction::kReturn ? services_ : std::vector<std::string>();
     // Only a restore comes without a preparation.
     goal_.restores_files = order_.action == HomeAction::kRestore && !intent_;
 
@@ -84,7 +97,36 @@ class OrderRunner {
     return {};
   }
 
+  // A rollback with data that has failed leaves the release that worked, with the data that it had.
+  Result<> take_back_data() {
+    TRY(DataSets sets, read_data_sets(machine_.disk, store_));
+    std::erase_if(sets, [this](const DataSet& set) {
+      return set.deployment != order_.deployment || set.state != DataSet::State::kSetAside ||
+             std::ranges::none_of(order_.services,
+                                  [&](const auto& name) { return set.images.contains(name); });
+    });
+    for (const DataSet& set : sets)
+      for (const auto& [name, id] : set.images)
+        if (order_.release.find(name) && !is_listed(services_, name)) services_.push_back(name);
+    // An earlier attempt has set aside what the failed rollback left.
+    std::erase_if(sets, [this](const DataSet& set) {
+      return std::ranges::any_of(set.images, [this](const auto& entry) {
+        const HomeService* service = order_.release.find(entry.first);
+        return service && service->image_id != entry.second;
+      });
+    });
+    if (sets.empty()) return {};
+    TRYV(data_.exchange(sets, home_));
+    return survey();
+  }
+
   Result<> choose_undo() {
+    TRY(const bool has_changed, undo_data(machine_, store_, order_, home_, last_, snapshot_, outcome_));
+    if (has_changed) TRYV(survey());
+    for (const std::string& service : snapshot_.staying) {
+      std::erase(goal_.obsolete, service);
+      if (!is_listed(services_, service)) services_.push_back(service);
+    }
     goal_.release = snapshot_.release;
     TRY(goal_.release.files, store_.read_manifest(goal_.release.manifest));
     goal_.keeps_other_files = true;
@@ -127,9 +169,12 @@ class OrderRunner {
     return {};
   }
 
-  Result<> take_snapshot(const HomeRelease& last) {
+  Result<> take_snapshot() {
     std::set<std::string> names;
-    snapshot_ = {.deployment = order_.deployment, .last = last, .was_deployed = home_.is_deployed};
+    snapshot_ = {.deployment = order_.deployment,
+                 .last = last_,
+                 .was_deployed = home_.is_deployed,
+                 .skips_checkpoint = goal_.intent.skips_checkpoint};
     for (const auto& [service, containers] : home_.containers) {
       if (!goal_.release.find(service) && !is_listed(goal_.obsolete, service)) continue;
       names.insert(service);
@@ -180,15 +225,42 @@ class OrderRunner {
     return files;
   }
 
-  Result<> plan_and_write_files(const HomeRelease& last) {
-    TRY(const Fd files_lock, store_.lock_files(goal_.release.root));
+  // The data that a rollback has exchanged may have other files, and it is then too late for a refusal.
+  Result<> plan(bool takes_checkpoints) {
     const bool deploys = order_.action == HomeAction::kDeploy;
     if (deploys) snapshot_ = store_.read_snapshot().value_or(Snapshot());
     const bool has_begun = deploys && snapshot_.deployment == order_.deployment;
     if (has_begun) home_.is_deployed = snapshot_.was_deployed;
+    const bool is_waived = goal_.release.waives_checkpoints ||
+                           (has_begun ? snapshot_.skips_checkpoint : goal_.intent.skips_checkpoint);
+    goal_.takes_checkpoints = takes_checkpoints && deploys && !is_waived;
+    TRY(const DataSets sets, read_data_sets(machine_.disk, store_));
+    const bool has_exchanged = !deploys && std::ranges::any_of(sets, [this](const DataSet& set) {
+      return set.deployment == order_.deployment && set.state == DataSet::State::kSetAside;
+    });
+    if (has_exchanged) goal_.intent.data_sets.clear();
     TRY(plan_, make_plan(machine_, store_, home_, goal_));
-    if (deploys && !has_begun) TRYV(take_snapshot(last));
-    TRYV(check_plan());
+    if (deploys && !has_begun) TRYV(take_snapshot());
+    return has_exchanged ? Result<>{} : check_plan();
+  }
+
+  // A long copy must not hold up the other projects of the repository, so the plan is made again after it.
+  Result<> plan_and_write_files() {
+    TRY(Fd files_lock, store_.lock_files(goal_.release.root));
+    TRYV(plan(/*takes_checkpoints=*/true));
+    TRY(checkpoints_, data_.select_due(plan_.checkpoints, services_, home_));
+    if (!checkpoints_.empty() || !plan_.returning.empty()) {
+      files_lock = Fd();
+      TRYV(checkpoints_.empty() ? data_.exchange(plan_.returning, home_)
+                                : data_.begin_checkpoints(checkpoints_));
+      TRY(files_lock, store_.lock_files(goal_.release.root));
+      TRYV(survey());
+      TRYV(plan(/*takes_checkpoints=*/false));
+    }
+    return write_files();
+  }
+
+  Result<> write_files() {
     TRYV(prepare_writes(machine_, store_, goal_.release, plan_));
 
     ledger_ = plan_.ledger;
@@ -244,14 +316,16 @@ class OrderRunner {
   Result<> converge() {
     ContainerSteps steps(machine_, order_.project, home_, goal_, plan_);
     TRYV(order_.action == HomeAction::kDeploy ? steps.set_obsolete_aside() : steps.remove_obsolete());
-    TRYV(steps.converge(order_.services));
-    for (const std::string& service : order_.services)
+    TRYV(data_.finish_checkpoints(checkpoints_));
+    TRYV(steps.converge(services_));
+    TRYV(data_.end_exchange());
+    for (const std::string& service : services_)
       if (plan_.services.contains(service)) ledger_.inputs[service] = plan_.services.at(service).inputs;
     TRYV(store_.write_ledger(ledger_));
     if (is_undo_) TRYV(store_.write_last_runs(snapshot_.last_runs));
     if (order_.release.content.empty()) TRYV(remove_networks());
 
-    Result<> result = steps.start(select_started(order_.services));
+    Result<> result = steps.start(select_started(services_));
     std::vector<std::string> resumed = select_started(order_.resumed);
     std::erase_if(resumed, [this](const std::string& name) { return !home_.containers.contains(name); });
     if (result) result = steps.start(resumed);
@@ -301,6 +375,7 @@ class OrderRunner {
     }
     TRYV(ContainerSteps(machine_, order_.project, home_, goal_, plan_).remove_obsolete());
     if (!is_removal) return {};
+    TRYV(data_.end_exchange());
     TRYV(remove_networks());
     TRY(const HomeState left, survey_home(machine_, store_, {}));
     return store_.clear(/*has_data=*/left.previous || !left.last_runs.empty());
@@ -308,7 +383,10 @@ class OrderRunner {
 
   const Machine& machine_;
   const Order& order_;
+  DataOutcome& outcome_;
   const Store store_;
+  std::vector<std::string> services_;  // those of the order, and the ones that share their data
+  HomeRelease last_;
   bool is_first_ = false, is_undo_ = false, is_manifest_lost_ = false;
   std::optional<Intent> intent_;
   Snapshot snapshot_;
@@ -316,12 +394,14 @@ class OrderRunner {
   Goal goal_;
   Plan plan_;
   Ledger ledger_;
+  const DataSteps data_;
+  DataSets checkpoints_;  // that this order takes
 };
 
 }  // namespace
 
-Result<> carry_out_order(const Machine& machine, const Order& order) {
-  return OrderRunner(machine, order).run();
+Result<> carry_out_order(const Machine& machine, const Order& order, DataOutcome& data) {
+  return OrderRunner(machine, order, data).run();
 }
 
 }  // namespace panal::project

@@ -8,6 +8,8 @@
 #include "project/home/edit.h"
 #include "project/home/images.h"
 #include "project/home/proposal.h"
+#include "project/model/clients.h"
+#include "project/plan/data_return.h"
 
 namespace panal::project {
 
@@ -147,11 +149,19 @@ class Resolver {
     return {};
   }
 
+  // A database's image declares a volume.
+  bool has_storage(const std::string& name) const {
+    const HomeService& service = *out_.release.find(name);
+    return service.has_writable_mount || is_database_image(service.image);
+  }
+
   Result<> make_release(const ServiceImages& images) {
     release_.files = files_->files();
     TRY(release_.manifest,
         request_.is_dry_run ? digest_manifest(release_.files) : store_.add_manifest(release_.files));
     release_.is_resolved = true;
+    release_.waives_checkpoints =
+        !source_.takes_checkpoints.value_or(!home_.previous || !home_.previous->waives_checkpoints);
     TRYV(resolve_services(project_, images, release_));
     for (const std::string& name : release_.swarm_services)
       if (images.contains(name)) out_.built_images[name] = images.at(name).id;
@@ -164,6 +174,10 @@ class Resolver {
       out_.release.services.push_back(describe_home_service(project_, service, versions));
     }
     std::ranges::sort(out_.release.services, {}, &HomeService::name);
+    const auto named = find_named_services(release_);
+    for (HomeService& service : out_.release.services)
+      for (const std::string& other : named.at(service.name))
+        if (has_storage(other)) service.uses.push_back(other);
 
     ReleaseOrigin origin{.copy = machine_.hostname + ":" + release_.directory};
     for (const std::string& path : project_.files)
@@ -201,6 +215,8 @@ class Resolver {
   Result<Preparation> propose(const Candidate& candidate) {
     goal_.intent.named = files_->named();
     goal_.intent.seeds = files_->seeds();
+    goal_.intent.skips_checkpoint = request_.skips_checkpoint;
+    goal_.takes_checkpoints = !request_.skips_checkpoint && !release_.waives_checkpoints;
     find_obsolete_services();
     // The projects of a repository share its URL, and a name on the command line asks for another project.
     const bool names_project = source_.tree && !source_.directory_id.empty() && !source_.has_name;
@@ -255,12 +271,19 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
   TRY(goal.release, read_earlier_release(store, home, *request.target));
   for (const HomeService& service : request.current.services)
     if (!request.target->find(service.name)) goal.obsolete.push_back(service.name);
+  TRY(const DataSets sets, read_data_sets(machine.disk, store));
+  const std::vector<std::string> data_sets = choose_data_sets(sets, home, goal.release);
+  if (request.returns_data && data_sets.empty())
+    return fail(Code::kNotFound,
+                "the node has no data on which the images of that revision have run: see \"panal stack data "
+                "ls\", or roll back without --data");
+  if (request.returns_data) goal.intent.data_sets = data_sets;
   TRY(const Plan plan, make_plan(machine, store, home, goal));
   for (const ResolvedService& service : goal.release.services)
     TRYV(check_has_image(machine.engine, service, *request.target));
-  Preparation out{.release = *request.target};
+  Preparation out{.release = *request.target, .can_return_data = !data_sets.empty()};
   TRYV(describe_plan(home, goal, plan, request.consent, out));
-  TRYV(leave_intent(store, HomeAction::kRestore, request, out, {}));
+  TRYV(leave_intent(store, HomeAction::kRestore, request, out, std::move(goal.intent)));
   return out;
 }
 

@@ -34,6 +34,7 @@ Result<> describe_plan(const HomeState& home, const Goal& goal, const Plan& plan
   add_changed_fields(home, goal.release, out.changes);
   for (const std::string& service : goal.obsolete)
     if (home.containers.contains(service)) out.changes.push_back({ContainerAction::kRemove, service});
+  out.data_changes = plan.data_changes;
   for (const Guest& guest : plan.guests) out.guests.push_back(guest.name);
   out.warnings.insert(out.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   out.consequences.insert(out.consequences.end(), plan.consequences.begin(), plan.consequences.end());

@@ -8,7 +8,9 @@
 #include "compose/plan/labels.h"
 #include "project/model/requests.h"
 #include "project/placement/parts.h"
+#include "project/plan/checkpoints.h"
 #include "project/plan/data.h"
+#include "project/plan/data_return.h"
 #include "project/plan/files.h"
 #include "project/plan/inputs.h"
 #include "project/plan/neighbors.h"
@@ -307,6 +309,8 @@ Result<Plan> make_plan(const Machine& machine, const Store& store, const HomeSta
   TRYV(ContainerPlanner(input, plan).run());
   TRYV(plan_data(input, plan));
   TRYV(plan_neighbors(input, plan));
+  if (goal.takes_checkpoints) TRYV(plan_checkpoints(input, plan));
+  TRYV(plan_data_return(input, plan));
   return plan;
 }
 

@@ -1,6 +1,7 @@
 // Decides what takes a project's home from what it has now to a release. The dry run prints this plan, and
 // each order of a deployment, an undo, a rollback or a restore carries it out. Planning changes nothing.
 #pragma once
+#include "project/state/data_sets.h"
 #include "project/state/survey.h"
 
 namespace panal::project {
@@ -13,6 +14,7 @@ struct Goal {
   bool restores_files = false;             // It writes all files that are missing, including observed ones.
   bool goes_back = false;                  // The release is an earlier one, which no sender offers now.
   bool keeps_other_files = false;          // It deletes no file that the release does not name.
+  bool takes_checkpoints = false;
   // If this is set, only the files that these services mount change.
   std::optional<std::vector<std::string>> file_users = {};
 };
@@ -41,7 +43,9 @@ struct Plan {
   std::vector<std::string> new_volumes = {}, new_networks = {}, replaced_networks = {};
   std::map<std::string, ServiceStep> services = {};  // all of the release
   std::vector<Guest> guests = {};                    // each after its owner
-  Ledger ledger = {};                                // as it is before the first step
+  DataSets checkpoints = {}, returning = {};
+  std::vector<DataChange> data_changes = {};  // what people see of those
+  Ledger ledger = {};                         // as it is before the first step
 
   std::vector<Consequence> consequences = {};
   std::vector<std::string> warnings = {};

@@ -26,8 +26,9 @@ struct DataSet {
   State state = State::kIncomplete;
   int64_t time = 0;  // in Unix nanoseconds
   std::vector<DataCopy> copies = {};
-  std::map<std::string, std::string> images = {};  // the IDs with which its clients ran, by service
-  bool was_working = true;                         // The upgraded ones were up.
+  std::map<std::string, std::string> images = {};        // the IDs with which its clients ran, by service
+  std::map<std::string, std::string> newer_images = {};  // those to which they were upgraded afterwards
+  bool was_working = true;                               // The upgraded ones were up.
 
   // These decide the undo of its deployment.
   std::vector<std::string> upgraded = {};   // the clients that get another image, or are new
@@ -37,6 +38,7 @@ struct DataSet {
 
   bool overlaps(const DataSet& other) const;
   uint64_t count_bytes() const;
+  std::vector<std::string> list_paths() const;
 };
 using DataSets = std::vector<DataSet>;  // the oldest first
 
@@ -51,7 +53,16 @@ Result<> write_data_sets(Disk& disk, const Store& store, const DataSets& sets);
 Result<std::vector<Exchange>> read_exchanges(const Disk& disk, const Store& store);
 Result<> write_exchanges(Disk& disk, const Store& store, const std::vector<Exchange>& exchanges);
 
-// These three are for the daemon and for people. The last two wait for an order that is in progress.
+// Returns the sets whose place a planned checkpoint takes. Of the checkpoints before a series of failures,
+// the first stays, and so does the last one on which the services have worked.
+DataSets list_replaceable(const DataSets& sets, const DataSet& planned);
+// The caller holds the store's lock.
+Result<> discard_data_sets(const Machine& machine, const Store& store,
+                           const std::function<bool(const DataSet&)>& is_selected);
+// Whether the container runs and is healthy, or has finished.
+bool is_up(const Container& container);
+
+// These three are for the daemon and for people.
 struct ListedData {
   std::string project = {};
   DataSet set = {};
@@ -84,6 +95,7 @@ void fields(A& a, DataSet& set) {
   a("Time", set.time);
   a("Copies", set.copies);
   a("Images", set.images);
+  a.opt("NewerImages", set.newer_images);
   a("WasWorking", set.was_working);
   a.opt("Upgraded", set.upgraded);
   a.opt("Others", set.others);

@@ -6,7 +6,7 @@
 
 namespace panal::project {
 
-static constexpr size_t kMaxStateBytes = 256 << 20, kMaxStateEntries = 10'000'000;
+static constexpr size_t kMaxStateEntries = 10'000'000;
 // A deployment may wait that long for its turn.
 static constexpr Duration kIntentLifetime = std::chrono::hours(24);
 
@@ -52,6 +52,8 @@ void fields(A& a, Intent& intent) {
   a("Tags", intent.tags);
   a("Manifests", intent.manifests);
   a.opt("Images", intent.images);
+  a.opt("NoCheckpoint", intent.skips_checkpoint);
+  a.opt("DataSets", intent.data_sets);
 }
 template <class A>
 void fields(A& a, Snapshot& snapshot) {
@@ -63,18 +65,12 @@ void fields(A& a, Snapshot& snapshot) {
   a("LastRuns", snapshot.last_runs);
   a("Last", snapshot.last);
   a("WasDeployed", snapshot.was_deployed);
-}
-
-template <class T>
-static Result<T> read_state(const Disk& disk, const std::string& path) {
-  const Result<std::string> text = disk.read_text(path, kMaxStateBytes);
-  if (!text) return text.error().code == Code::kNotFound ? Result<T>(T()) : fail(text.error());
-  Result<T> value = decode_json<T>(*text);
-  return value ? value : fail(wrap("read " + path, value.error()));
+  a.opt("NoCheckpoint", snapshot.skips_checkpoint);
+  a.opt("Staying", snapshot.staying);
 }
 
 // Most orders leave most of the state as it is, and each write costs two syncs.
-static Result<> write_state(Disk& disk, const std::string& path, const std::string& text) {
+Result<> write_state(Disk& disk, const std::string& path, const std::string& text) {
   return disk.read_text(path, kMaxStateBytes) == text ? Result<>{} : disk.save(path, bytes_of(text));
 }
 

@@ -46,6 +46,8 @@ struct Intent {
   std::map<std::string, std::string> tags = {};  // the IDs that it has built or pulled, by reference
   std::vector<std::string> manifests = {};       // of all releases that must remain usable
   std::vector<std::string> images = {};          // their IDs, likewise
+  bool skips_checkpoint = false;
+  std::vector<std::string> data_sets = {};  // the IDs of those that a rollback returns
 };
 
 // What the node had when a deployment began, for its undo.
@@ -58,6 +60,8 @@ struct Snapshot {
   std::map<std::string, std::string> last_runs = {};  // as they are stored, by service
   HomeRelease last = {};
   bool was_deployed = true;  // Otherwise, the deployment adopts the containers.
+  bool skips_checkpoint = false;
+  std::vector<std::string> staying = {};  // the services for which the undo has put the new release here
 };
 
 class Store {
@@ -116,6 +120,17 @@ class Store {
 };
 
 std::string digest_manifest(const Manifest& files);
+
+constexpr size_t kMaxStateBytes = 256 << 20;
+// Returns an empty value if the file is absent.
+template <class T>
+Result<T> read_state(const Disk& disk, const std::string& path) {
+  const Result<std::string> text = disk.read_text(path, kMaxStateBytes);
+  if (!text) return text.error().code == Code::kNotFound ? Result<T>(T()) : fail(text.error());
+  Result<T> value = decode_json<T>(*text);
+  return value ? value : fail(wrap("read " + path, value.error()));
+}
+Result<> write_state(Disk& disk, const std::string& path, const std::string& text);
 
 template <class A>
 void fields(A& a, FileAccess& access) {

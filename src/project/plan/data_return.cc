@@ -1,0 +1,128 @@
+#include "project/plan/data_return.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "project/model/requests.h"
+#include "project/state/storage.h"
+
+namespace panal::project {
+
+using Images = std::map<std::string, std::string>;
+
+static bool has_images(const Release& release, const Images& images) {
+  size_t count = 0;
+  for (const auto& [name, id] : images)
+    if (const ResolvedService* service = release.find(name)) {
+      if (service->image_id != id) return false;
+      ++count;
+    }
+  return count > 0;
+}
+
+// The sets whose services change their images come first. Without one, the release runs already, as after an
+// undo whose data has stayed, and only the sets of one deployment return.
+std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home,
+                                          const Release& release) {
+  const auto changes_image = [&](const auto& entry) {
+    const Container* run = home.find_last_run(entry.first);
+    const ResolvedService* service = release.find(entry.first);
+    return run && service && run->image_id != service->image_id;
+  };
+  std::vector<const DataSet*> changing, unchanged;
+  for (const DataSet& set : sets) {
+    const bool has_run_newer = set.state == DataSet::State::kSetAside;
+    const bool matches =
+        has_images(release, set.images) || (has_run_newer && has_images(release, set.newer_images));
+    if (matches && set.state != DataSet::State::kIncomplete)
+      (std::ranges::any_of(set.images, changes_image) ? changing : unchanged).push_back(&set);
+  }
+  std::vector<const DataSet*>& candidates = changing.empty() ? unchanged : changing;
+  std::ranges::sort(candidates, std::greater(),
+                    [](const DataSet* set) { return std::pair(set->was_working, set->time); });
+  std::vector<const DataSet*> chosen;
+  std::vector<std::string> ids;
+  for (const DataSet* set : candidates) {
+    const auto overlaps = [set](const DataSet* other) { return set->overlaps(*other); };
+    if (std::ranges::any_of(chosen, overlaps)) continue;
+    if (changing.empty() && set->deployment != candidates.front()->deployment) continue;
+    chosen.push_back(set);
+    ids.push_back(set->id);
+  }
+  return ids;
+}
+
+Result<std::string> find_exchange_obstacle(const Machine& machine, const std::string& project,
+                                           const DataSet& set) {
+  for (const DataCopy& copy : set.copies) {
+    TRY(const Place live, locate_data(machine, copy.source));
+    TRY(const Place stored, locate_data(machine, copy.directory + "/data"));
+    if (stored.path.empty()) return "the copy of " + copy.source + " is gone, or its disk is not mounted";
+    if (live.path != copy.path || live.top != stored.top)
+      return copy.source + " is gone or has moved, and its copy is in " + stored.path;
+  }
+  TRY(const std::vector<Container> users, list_data_users(machine, project, set.list_paths(), Use::kWrites));
+  for (const Container& user : users)
+    if (user.project != project || user.is_one_off)
+      return "the container " + user.name + " writes to it: stop that first";
+  return "";
+}
+
+// After a move of the project, the copy belongs to a directory that nothing mounts.
+static Result<bool> is_mounted(const PlanInput& input, const DataCopy& copy) {
+  for (const ResolvedService& service : input.goal.release.services) {
+    Json request = parse_request(service.request);
+    if (const Container* run = input.home.find_last_run(service.name)) inherit_volumes(request, run->sources);
+    for (const auto& [target, mount] : list_mounts(request)) {
+      TRY(const Place place, mount.is_writable ? locate_data(input.machine, mount.source) : Place());
+      if (place.path == copy.path) return true;
+    }
+  }
+  return false;
+}
+
+static std::string describe_return(const PlanInput& input, const DataSet& set) {
+  const WallTime time{Duration(set.time)};
+  std::vector<std::string> sources, writers;
+  sources.reserve(set.copies.size());
+  for (const DataCopy& copy : set.copies) sources.push_back(copy.source);
+  std::set<std::string> clients(set.upgraded.begin(), set.upgraded.end());
+  clients.insert(set.others.begin(), set.others.end());
+  for (const std::string& name : clients)
+    if (const Container* run = input.home.find_last_run(name);
+        run && (run->is_active() || run->started > time))
+      writers.push_back(name);
+  // A person's answer refers to this text, so it has the time and not the age.
+  return fmt::format("The data in {} returns to its state of {:.19}Z. {}The present data is set aside.",
+                     join(sources, ", "), rfc3339(time),
+                     writers.empty() ? "" : "It lacks what " + join(writers, ", ") + " wrote after that. ");
+}
+
+Result<> plan_data_return(const PlanInput& input, Plan& plan) {
+  if (input.goal.intent.data_sets.empty()) return {};
+  TRY(const DataSets sets, read_data_sets(input.machine.disk, input.store));
+  for (const std::string& id : input.goal.intent.data_sets) {
+    const auto set = std::ranges::find(sets, id, &DataSet::id);
+    if (set == sets.end() || set->state == DataSet::State::kIncomplete) {
+      plan.obstacles.push_back({Code::kNotFound, "the data " + id + " was removed"});
+      continue;
+    }
+    TRY(std::string obstacle, find_exchange_obstacle(input.machine, input.store.project(), *set));
+    const std::string age = lower(human_duration(input.machine.now() - WallTime(Duration(set->time))));
+    bool is_used = false;
+    for (const DataCopy& copy : set->copies) {
+      TRY(const bool is_own, is_mounted(input, copy));
+      is_used |= is_own;
+      plan.data_changes.push_back({DataChange::Action::kReturn, copy.source, copy.size_bytes, age + " old"});
+    }
+    if (obstacle.empty() && !is_used) obstacle = "that revision mounts none of its directories";
+    if (!obstacle.empty()) plan.obstacles.push_back({Code::kConflict, "cannot return the data: " + obstacle});
+    plan.consequences.push_back({ConsequenceKind::kChangesData, id, describe_return(input, *set)});
+    plan.returning.push_back(*set);
+  }
+  return {};
+}
+
+}  // namespace panal::project

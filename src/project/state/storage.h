@@ -1,0 +1,34 @@
+// Finds out where the data of a mount is, how large it is, and which containers use it.
+#pragma once
+#include "project/machine/engine.h"
+
+namespace panal::project {
+
+// `source` is as in Mount. A volume whose data is not in a local directory counts as a share. Returns a place
+// without a path if there is nothing.
+Result<Place> locate_data(const Machine& machine, const std::string& source);
+// Whether the system keeps files of its own at the path or below it.
+bool is_system_path(const Machine& machine, const std::string& path);
+
+constexpr uint64_t kMaxPlainCopyBytes = 1'000'000'000, kMaxDatabaseCopyBytes = 20'000'000'000;
+constexpr size_t kMaxCopiedEntries = 1'000'000;
+
+struct DataSurvey {
+  uint64_t size_bytes = 0;
+  bool is_large = false;      // It exceeds a limit above.
+  bool has_database = false;  // in its first three levels
+  bool has_server_database = false;
+  std::vector<std::string> mount_points = {};  // relative
+};
+enum class Extent { kUpToLimit, kWhole };
+// It enters neither the `excluded` paths, which are relative, nor another file system.
+DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vector<std::string>& excluded,
+                       Extent extent);
+
+enum class Use { kWrites, kWritesOrHolds };  // The second also reads the paths, or something below them.
+// Returns the active containers that use one of the paths. Outside the project, only those count that write
+// to a path itself or below it, unlike a file manager that mounts the whole disk.
+Result<std::vector<Container>> list_data_users(const Machine& machine, const std::string& project,
+                                               const std::vector<std::string>& paths, Use use);
+
+}  // namespace panal::project
