@@ -51,6 +51,7 @@ class HomeObserver {
     if (progress_.open_run() && response.result) {
       progress_.runs.back().ended = now;
       progress_.runs.back().error = response.result->error;
+      progress_.runs.back().data = response.result->data;
     }
   }
 

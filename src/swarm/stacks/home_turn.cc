@@ -123,6 +123,39 @@ std::optional<Command> HomeTurn::repeat_undo(const Decision& decision) const {
   return has_elapsed(now, last.ended, delay) ? begin({last.action, last.services, last.obsolete}) : Command();
 }
 
+// An undo that has left a service at the new release has not restored the project.
+void HomeTurn::describe_data(Decision& decision) const {
+  const HomeRun* run = deployment_.home.find_run(HomeAction::kRestore);
+  if (!run || !deployment_.undo) return;
+  const DataOutcome& data = run->data;
+  const std::string& project = input_.history.meta.id;
+  const std::string command =
+      fmt::format("panal stack rollback --data {} {}", project, deployment_.base_revision);
+  std::vector<std::string> causes;
+  if (!decision.failure.message.empty()) causes.push_back(decision.failure.message);
+  if (!data.with_data.empty())
+    decision.warnings.push_back(
+        fmt::format("the data of {} has returned to its checkpoint, and what the failed version left is set "
+                    "aside: see \"panal stack data ls {}\"",
+                    join(data.with_data, ", "), project));
+  if (!data.without_data.empty()) {
+    const std::string text = fmt::format("the data of {} has stayed, because a client may have written to it",
+                                         join(data.without_data, ", "));
+    if (decision.result == DeploymentResult::kFailed)
+      causes.push_back(text);
+    else
+      decision.warnings.push_back(fmt::format("{}; to return it too, run \"{}\"", text, command));
+  }
+  if (!data.staying.empty()) {
+    decision.result = DeploymentResult::kFailed;
+    causes.push_back(fmt::format("the new release of {} stays, because it has worked on its data",
+                                 join(data.staying, ", ")));
+  }
+  if (causes.size() > (decision.failure.message.empty() ? 0 : 1))
+    causes.push_back(fmt::format("to return to the earlier release and its data, run \"{}\"", command));
+  decision.failure.message = join(causes, "; ");
+}
+
 std::optional<Command> HomeTurn::finish(Decision& decision) const {
   if (!deployment_.is_active() || !deployment_.current_plan().home) return std::nullopt;
   if (std::optional<Command> repetition = repeat_undo(decision)) return repetition;
@@ -131,6 +164,7 @@ std::optional<Command> HomeTurn::finish(Decision& decision) const {
     if (!run) return begin({HomeAction::kReturn, decision.returning_at_home});
     if (!run->error.empty()) decision.failure.message += "; the newer version has failed too: " + run->error;
   }
+  describe_data(decision);
   if (deployment_.current_plan().restored_revision) return std::nullopt;
 
   std::vector<std::string> obsolete = find_obsolete_at_home(input_.history, deployment_);

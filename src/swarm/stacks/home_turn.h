@@ -30,6 +30,7 @@ class HomeTurn {
   std::vector<std::string> list_returned_services() const;
 
  private:
+  void describe_data(Decision& decision) const;
   Command store_progress(HomeProgress progress) const;
   std::optional<Command> repeat_undo(const Decision& decision) const;
 

@@ -206,6 +206,13 @@ static std::map<std::string, bool> find_content_users(const Store& store, const 
   return users;
 }
 
+static bool has_checkpoint(const HomeProgress& progress, const std::string& service) {
+  const HomeRun* run = progress.find_run(HomeAction::kRestore);
+  return run &&
+         std::ranges::any_of(std::array{&run->data.with_data, &run->data.without_data, &run->data.staying},
+                             [&](const auto* names) { return std::ranges::count(*names, service) > 0; });
+}
+
 // A one-time command counts as changed, because it runs again.
 void DeploymentJudge::add_home_members(std::vector<Member>& members) {
   using enum Member::Role;
@@ -227,12 +234,14 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
     const HomeService* replaced = newer && changed.contains(service) ? newer->release.find(service) : nullptr;
     const bool had_failed =
         deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
+    // The home has decided about the services of a checkpoint.
+    const bool has_data = replaced && (replaced->has_writable_mount || !replaced->uses.empty()) &&
+                          !has_checkpoint(deployment_.home, service);
     members.push_back({.name = name,
                        .role = role,
                        .judgment = with_deadlines(to_judgment(history_, service, verdict), name),
                        .at_home = at_home,
-                       .may_return = replaced && replaced->has_writable_mount && !had_failed &&
-                                     !verdict.containers.empty()});
+                       .may_return = has_data && !had_failed && !verdict.containers.empty()});
   }
 }
 
