@@ -58,6 +58,7 @@ std::string_view group_description(std::string_view group) {
       {"node", "Manage the nodes of the swarm"},
       {"service", "Manage swarm services"},
       {"stack", "Deploy and manage groups of services from Compose files"},
+      {"stack data", "Manage the checkpoints of projects, and their data that was set aside"},
       {"git", "Manage the Git repositories that the swarm follows"},
       {"ingress", "Serve services by host name, over HTTP and HTTPS"},
       {"secret", "Manage secrets, such as passwords and keys, for services"},
@@ -72,24 +73,39 @@ std::string_view group_description(std::string_view group) {
   return found == std::end(kGroups) ? "" : found->second;
 }
 
-// Returns how many arguments spell the command's name or one of its aliases: 0, 1 or 2.
-static size_t count_matching_args(const Command& command, const std::string& one_word,
-                                  const std::string& two_words) {
-  const auto match_length = [&](std::string_view name) -> size_t {
-    return name.empty() ? 0 : name == two_words ? 2 : name == one_word ? 1 : 0;
-  };
-  size_t matched = match_length(command.name);
+std::string find_group(std::vector<std::string>& args) {
+  std::string group;
+  for (; !args.empty(); args.erase(args.begin())) {
+    std::string longer = group.empty() ? args[0] : group + " " + args[0];
+    if (group_description(longer).empty()) break;
+    group = std::move(longer);
+  }
+  return group;
+}
+
+// Returns how many arguments spell the name, or 0.
+static size_t match_name(std::string_view name, std::span<const std::string> args) {
+  for (size_t count = 0; count < args.size() && !name.empty(); ++count) {
+    const size_t end = name.find(' ');
+    if (args[count] != name.substr(0, end)) break;
+    if (end == name.npos) return count + 1;
+    name.remove_prefix(end + 1);
+  }
+  return 0;
+}
+
+// Returns how many arguments spell the command's name or one of its aliases.
+static size_t count_matching_args(const Command& command, std::span<const std::string> args) {
+  size_t matched = match_name(command.name, args);
   for (const auto& alias : split(command.aliases, ','))
-    matched = std::max(matched, match_length(trim(alias)));
+    matched = std::max(matched, match_name(trim(alias), args));
   return matched;
 }
 
 const Command* find_command(std::vector<std::string>& args) {
-  if (args.empty()) return nullptr;
-  const std::string two_words = args.size() > 1 ? args[0] + " " + args[1] : "";
   for (const CommandTable& table : all_commands())
     for (const Command& command : table)
-      if (const size_t matched = count_matching_args(command, args[0], two_words)) {
+      if (const size_t matched = count_matching_args(command, args)) {
         args.erase(args.begin(), args.begin() + static_cast<long>(matched));
         return &command;
       }

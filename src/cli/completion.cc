@@ -36,6 +36,7 @@ const NameSource* find_name_source(std::string_view placeholder) {
       {"SECRET", "/secrets", {"Spec", "Name"}},
       {"CONFIG", "/configs", {"Spec", "Name"}},
       {"STACK", "/services", {"Spec", "Labels"}},
+      {"PROJECT", "/panal/projects", {"Name"}},
   };
   // A placeholder can have a suffix, as in "CONTAINER...]" or "IMAGE[:TAG]", but not further letters.
   const auto found = std::ranges::find_if(kSources, [&](const NameSource& source) {
@@ -89,7 +90,7 @@ void add_commands(std::set<std::string>& out, const std::string& group) {
         out.insert(std::string(command.name.substr(0, command.name.find(' '))));
         if (!name.contains(' ')) out.insert(name);
       } else if (name.starts_with(group + " ")) {
-        out.insert(name.substr(group.size() + 1));
+        out.insert(split(name.substr(group.size() + 1), ' ').front());
       }
     }
   // These three commands are not in the command tables.
@@ -137,7 +138,7 @@ int complete(std::vector<std::string> argv) {
   } else if (!command && prefix.starts_with('-')) {
     out = flag_names(std::array{global_flags()});
   } else if (!command) {
-    if (rest.size() <= 1) add_commands(out, rest.empty() ? "" : rest[0]);
+    add_commands(out, join(rest, " "));
   } else if (prefix.starts_with('-')) {
     out = flag_names(command->flags);
   } else if (command->name == "completion") {

@@ -74,43 +74,45 @@ static int exec_daemon(std::vector<std::string> daemon_args, const std::string& 
 
 // Returns a "Did you mean" line for an unknown command, or an empty string. A known equivalent comes first.
 // A subcommand of the same name wins over a similar spelling, so "scale" suggests "service scale".
-static std::string suggest_command(const std::vector<std::string>& args, const std::string& program) {
-  const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
-  const std::string typed = in_group ? args[0] + " " + args[1] : args[0];
-  if (std::string line = suggest_equivalent_command(typed, program); !line.empty()) return line;
+static std::string suggest_command(const std::string& group, const std::string& unknown,
+                                   const std::string& program) {
+  const bool in_group = !group.empty();
+  const std::string prefix = in_group ? group + " " : "";
+  if (std::string line = suggest_equivalent_command(prefix + unknown, program); !line.empty()) return line;
   std::vector<std::string> candidates;
   if (!in_group) candidates = {"compose", "daemon", "lab"};  // These are not in the command tables.
-  const std::string& unknown = args[in_group ? 1 : 0];
   for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const std::string name = shortest_name(command);
-      if (in_group && command.name.starts_with(args[0] + " "))
-        candidates.emplace_back(command.name.substr(args[0].size() + 1));
+      if (in_group && command.name.starts_with(prefix))
+        candidates.push_back(split(command.name.substr(prefix.size()), ' ').front());
       if (!in_group && command.name.ends_with(" " + unknown))
         return "\nDid you mean '" + program + " " + std::string(command.name) + "'?";
       if (!in_group) candidates.push_back(name.substr(0, name.find(' ')));
     }
   const std::string suggestion = closest_command_word(unknown, candidates);
   if (suggestion.empty()) return "";
-  return "\nDid you mean '" + program + " " + (in_group ? args[0] + " " : "") + suggestion + "'?";
+  return "\nDid you mean '" + program + " " + prefix + suggestion + "'?";
 }
 
 // Prints why the command is not supported if it is a known Docker command, and otherwise a usage error with a
 // suggestion. A group is a command with subcommands, such as `container`.
-static int report_unknown_command(const Invocation& invocation, const std::vector<std::string>& args) {
+static int report_unknown_command(const Invocation& invocation, const std::vector<std::string>& args,
+                                  const std::string& group, const std::string& unknown) {
   const std::string& program = invocation.program;
-  const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
-  const std::string command_path = program + " " + args[0] + (in_group ? " " + args[1] : "");
+  const bool in_group = !group.empty();
+  const std::string parent = in_group ? program + " " + group : program;
+  const std::string command_path = parent + " " + unknown;
   if (const std::string_view reason = explain_unsupported_command(args); !reason.empty()) {
     print_error(command_path + " is not supported: " + std::string(reason));
     return 1;
   }
   // As in the Docker CLI, `nosuch --help` lists the commands that exist, but `help nosuch` fails.
   if (std::ranges::find(args, "--help") != args.end() && invocation.global.positional[0] != "help")
-    return print_text(in_group ? group_help(args[0], program) : root_help(program));
-  return report_usage_error(program + ": unknown command: " + command_path + suggest_command(args, program),
-                            in_group ? "Usage:  " + program + " " + args[0] + " COMMAND" : "",
-                            in_group ? program + " " + args[0] : program, 1);
+    return print_text(in_group ? group_help(group, program) : root_help(program));
+  return report_usage_error(
+      program + ": unknown command: " + command_path + suggest_command(group, unknown, program),
+      in_group ? "Usage:  " + parent + " COMMAND" : "", parent, 1);
 }
 
 static client::ConnectionOptions read_connection_options(const Args& global) {
@@ -231,10 +233,11 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
     const std::string typed = join(std::span(args).first(args.size() - command_args.size()), " ");
     return run_command(invocation, *command, invocation.program + " " + typed, command_args);
   }
-  if (!group_description(name).empty() && (rest.empty() || rest[0].starts_with('-')))
-    return show_group(invocation, name, rest);
+  const std::string group = find_group(command_args);
+  if (!group.empty() && (command_args.empty() || command_args[0].starts_with('-')))
+    return show_group(invocation, group, command_args);
   try_plugin();
-  return report_unknown_command(invocation, args);
+  return report_unknown_command(invocation, args, group, command_args[0]);
 }
 
 // Runs the hidden commands behind shell completion, `migrate`, `deploy` and the generated documentation.

@@ -95,6 +95,9 @@ std::span<const CommandTable> all_commands();
 // Returns the description of a group such as "container", or an empty string if there is no such group.
 std::string_view group_description(std::string_view group);
 
+// Returns the longest group that the first arguments spell, such as "stack data", and removes these
+// arguments. Returns an empty string if there is none.
+std::string find_group(std::vector<std::string>& args);
 // Finds the command whose name or alias the first arguments spell, and removes these arguments. Returns null
 // if there is none.
 const Command* find_command(std::vector<std::string>& args);

@@ -44,12 +44,14 @@ class CompletionTest(_Case):
         self.assertLessEqual({"load", "import", "ls", "prune"}, {*self.after("image")})
         self.assertLessEqual({"ls", "update", "inspect"}, {*self.after("node")})
         self.assertIn("join-token", self.after("swarm"))
+        self.assertIn("data", self.after("stack"))
+        self.assertEqual(self.after("stack", "data"), ["ls", "rm"])
         self.assertLessEqual({"up", "ls", "exec", "cut", "heal", "down"}, {*self.after("lab")})
         self.assertEqual(self.after("service", "ls"), [])
 
     def test_a_mistyped_command_is_answered_with_the_nearest(self):
-        for typed, meant in (("compse", "compose"), ("sevice", "service"), ("scale", "service scale")):
-            self.assertIn(f"Did you mean 'panal {meant}'?", panal(typed).stdout)
+        for typed, meant in (("compse", "compose"), ("sevice", "service"), ("scale", "service scale"), ("stack dta", "stack data"), ("stack data lss", "stack data ls")):
+            self.assertIn(f"Did you mean 'panal {meant}'?", panal(*typed.split()).stdout)
 
     def test_the_daemon_takes_each_flag_that_is_offered(self):
         flags = self.after("daemon")

@@ -35,8 +35,8 @@ class HelpTest(_Case):
         super().setUpClass()
         cls.front = panal("--help").stdout
         reference = panal("__reference").stdout
-        groups = set(re.findall(r"^Usage:  panal (\w+) [a-z]", reference, re.M)) - {"compose"} | {"lab", "builder", "system"}
-        cls.pages = [cls.front, *re.split(r"^(?=Usage:  )", reference, flags=re.M)[1:], *(panal(group, "--help").stdout for group in sorted(groups))]
+        groups = set(re.findall(r"^Usage:  panal (\w+) [a-z]", reference, re.M)) - {"compose"} | {"lab", "builder", "system", "stack data"}
+        cls.pages = [cls.front, *re.split(r"^(?=Usage:  )", reference, flags=re.M)[1:], *(panal(*group.split(), "--help").stdout for group in sorted(groups))]
 
     def test_every_command_and_flag_has_a_description(self):
         self.assertGreater(len(self.pages), 140)
