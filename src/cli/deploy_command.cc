@@ -14,6 +14,8 @@ namespace {
 
 constexpr Flag kProjectDeploy[] = {
     {"abandon-data", 0, FlagType::kBool, "Deploy even if a service then starts without the data that it had"},
+    {"checkpoints", 0, FlagType::kString,
+     "Store with the project whether it copies its data before a new image starts: on or off"},
     {"directory", 0, FlagType::kString,
      "Directory on the project's node in which the project lives from now on"},
     {"dry-run", 0, FlagType::kBool,
@@ -23,6 +25,8 @@ constexpr Flag kProjectDeploy[] = {
     {"env-file", 0, FlagType::kStringList, "Read variables for interpolation from this file instead of .env"},
     {"env-rm", 0, FlagType::kStringList, "Remove a variable that is stored with the project"},
     {"file", 'f', FlagType::kStringList, "Compose file; repeat to merge several"},
+    {"no-checkpoint", 0, FlagType::kBool,
+     "Start new images without copying the data first, in this deployment only"},
     {"node", 0, FlagType::kString,
      "Node that is the project's home (default: its current one, or else this node)"},
     {"profile", 0, FlagType::kStringList, "Enable the services of this Compose profile"},
@@ -62,9 +66,22 @@ Result<> check_repository_flags(const Args& args) {
   if (args.has("directory") && names_repository(args))
     return fail(Code::kInvalid,
                 "--directory does not apply to a URL: deploy the project once from that directory");
+  if (args.get_bool("follow") && args.get_bool("no-checkpoint"))
+    return fail(
+        Code::kInvalid,
+        "--no-checkpoint applies to one deployment: use it without --follow, or store --checkpoints off");
   if (args.has("user") && (!args.get_bool("follow") || args.get("user").empty()))
     return fail(Code::kInvalid, "--user needs a name, and --follow");
   return {};
+}
+
+Result<std::optional<bool>> read_checkpoints_flag(const Args& args) {
+  if (!args.has("checkpoints")) return std::nullopt;
+  const std::string value = args.get("checkpoints");
+  if (value != "on" && value != "off") return invalid_flag_value("--checkpoints", value, "must be on or off");
+  if (args.get_bool("swarm"))
+    return fail(Code::kInvalid, "--checkpoints does not apply to a project without a home");
+  return value == "on";
 }
 
 Result<deploy::ProjectOptions> read_project_options(const Args& args) {
@@ -77,6 +94,8 @@ Result<deploy::ProjectOptions> read_project_options(const Args& args) {
                                  .removed_variables = args.get_list("env-rm")};
   compose::LoadOptions& load = project.load;
   project.abandons_data = args.get_bool("abandon-data");
+  project.skips_checkpoint = args.get_bool("no-checkpoint");
+  TRY(project.takes_checkpoints, read_checkpoints_flag(args));
   if (load.environment.contains("HOME")) project.home = to_utf8(load.environment.at("HOME"));
   if (args.has("directory"))
     project.directory = std::filesystem::path(load.working_dir) / args.get("directory");

@@ -19,6 +19,7 @@ static DeploymentInfo decode_deployment(const Json& json) {
                  string_at(json, {"FailedTask"}), string_at(json, {"Output"})};
   out.warnings = strings_at(json, {"Warnings"});
   out.has_displaced = bool_at(json, {"HasDisplaced"});
+  out.has_returned_data = bool_at(json, {"HasReturnedData"});
   out.running_job = string_at(json, {"RunningJob"});
   out.progress = string_map_at(json, {"Progress"});
   from_name(string_at(json, {"Result"}), out.result);

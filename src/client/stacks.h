@@ -14,7 +14,8 @@ struct RevisionInfo {
 };
 
 struct DeploymentInfo : StackDeployment {
-  bool has_displaced = false;  // It has removed the services that had to go first.
+  bool has_returned_data = false;  // Its undo has put a checkpoint in place.
+  bool has_displaced = false;      // It has removed the services that had to go first.
   std::string running_job = {};
   std::map<std::string, std::string> progress = {};  // a phrase for each service
   std::vector<std::string> pending = {};  // the services that need more than the rest of their monitor period

@@ -26,14 +26,20 @@ ProjectJobs::ProjectJobs(AsioLoop& loop, Api& api, std::string client_path, std:
   (void)remove_tree(directory_);  // A crash leaves only sockets there.
   for (size_t i = 0; i < kProjectActionNames.size(); ++i) {
     const auto action = static_cast<ProjectAction>(i);
-    api.route("POST", "/panal/projects/{}/" + std::string(name_of(action)),
-              {action == ProjectAction::kDiff ? Access::kRead : Access::kDeploy, Subject::kStack},
-              [this, action](ApiDeps&, Call& call) { return handle(action, call); });
+    const std::string path = "/panal/projects/{}/" + std::string(name_of(action));
+    const auto handler = [this, action](ApiDeps&, Call& call) { return handle(action, call); };
+    if (action == ProjectAction::kData)
+      api.route("POST", "/panal/projects/data", Access::kAdmin, handler);
+    else if (action == ProjectAction::kRemoveData)
+      api.route("POST", path, Access::kAdmin, handler);
+    else
+      api.route("POST", path,
+                {action == ProjectAction::kDiff ? Access::kRead : Access::kDeploy, Subject::kStack}, handler);
   }
 }
 
 Result<> ProjectJobs::admit(const ProjectJob& job, const std::string& user) const {
-  TRYV(stacks::check_stack_name(job.project));
+  if (job.action != ProjectAction::kData) TRYV(stacks::check_stack_name(job.project));
   TRYV(check_project_edit(job.request.edit));
   if (job.request.changes_source()) {
     TRY(const GitStatus status, git::read_status(*api_.deps().git));
@@ -73,7 +79,7 @@ Task<void> ProjectJobs::run(ProjectJob job, std::string user, Progress& progress
 
 Task<Result<>> ProjectJobs::handle(ProjectAction action, Call& call) {
   call.is_audited = changes_project(action);
-  ProjectJob job{action, call.arg()};
+  ProjectJob job{action, action == ProjectAction::kData ? "" : call.arg()};
   CO_TRY(job.request, co_await read_body_as<ProjectJobRequest>(call));
   CO_TRYV(admit(job, call.user_name()));
   const auto cancel = changes_project(action) ? std::make_shared<CancelToken>() : call.cancel_on_disconnect();

@@ -135,7 +135,7 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
       .object = "stack/" + stack,
       .since = failed->state_changed};
   if (const std::string error = stacks::describe_undo_error(*failed); !error.empty())
-    problem.message += fmt::format(" Its rollback has failed too: {}.", error);
+    problem.message += fmt::format(" Its undo is incomplete: {}.", error);
   if (const Service* service = stacks::find_stack_service(store, stack, failed->failure.service);
       service && !was_anything_undone(history, *failed))
     attribute_to_failed_service(*service, report, problem);

@@ -24,6 +24,7 @@ static void merge_options(GitDeployOptions& stored, const GitDeployOptions& give
   replace_if_given(stored.files, given.files);
   replace_if_given(stored.env_files, given.env_files);
   replace_if_given(stored.profiles, given.profiles);
+  replace_if_given(stored.takes_checkpoints, given.takes_checkpoints);
   replace_if_given(stored.node_id, given.node_id);
   replace_if_given(stored.has_no_home, given.has_no_home);
   replace_if_given(stored.timeout_seconds, given.timeout_seconds);
@@ -81,7 +82,7 @@ static Result<std::string> choose_source(const ObjectEdit& objects, const GitSet
 // The other options only affect later deployments.
 static auto inputs_among(const GitDeployOptions& options) {
   return std::tuple(options.name, options.files, options.env_files, options.profiles, options.variables,
-                    options.removed_variables, options.has_no_home, options.user);
+                    options.removed_variables, options.takes_checkpoints, options.has_no_home, options.user);
 }
 
 static GitSource merge_source(const GitSettings& settings, const std::string& id, const GitAddress& address,

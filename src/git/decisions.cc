@@ -160,11 +160,13 @@ static void settle_attempt(Project& project, const Stacks& stacks, WallTime now)
     return;
   }
   attempt.revision_time = find_revision_time(stacks.at(project.name), *deployment);
+  const std::string undo =
+      deployment->undo_error.empty() ? "" : "; the undo is incomplete: " + deployment->undo_error;
   end_attempt(project,
               deployment->result == DeploymentResult::kSucceeded    ? GitOutcome::kSucceeded
               : deployment->result == DeploymentResult::kSuperseded ? GitOutcome::kSuperseded
                                                                     : GitOutcome::kFailed,
-              deployment->failure.message, now);
+              deployment->failure.message + undo, now);
 }
 
 // Once the history has expired, the attempt keeps what that has said last.

@@ -40,6 +40,7 @@ struct GitDeployOptions {
   std::vector<std::string> files = {}, env_files = {}, profiles = {};
   std::map<std::string, std::string> variables = {};
   std::vector<std::string> removed_variables = {};
+  std::optional<bool> takes_checkpoints = {};
   std::string node_id = {};  // the home of a project that has none yet
   bool has_no_home = false;
   int64_t timeout_seconds = 0;
@@ -109,6 +110,7 @@ void fields(A& a, GitDeployOptions& options) {
   a.opt("Profiles", options.profiles);
   a.opt("Variables", options.variables);
   a.opt("RemovedVariables", options.removed_variables);
+  a.opt("Checkpoints", options.takes_checkpoints);
   a.opt("NodeID", options.node_id);
   a.opt("Swarm", options.has_no_home);
   a.opt("Timeout", options.timeout_seconds);

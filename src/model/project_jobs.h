@@ -10,9 +10,22 @@ constexpr size_t kMaxEditedFiles = 200;
 // It holds a service's number of replicas while its project is stopped.
 constexpr const char* kStoppedReplicasLabel = "panal.stopped-replicas";
 
-enum class ProjectAction { kSource, kPreview, kImages, kDiff, kDeploy, kStart, kStop, kRestart, kRemove };
-inline constexpr auto kProjectActionNames = std::to_array<std::string_view>(
-    {"source", "preview", "images", "diff", "deploy", "start", "stop", "restart", "remove"});
+enum class ProjectAction {
+  kSource,
+  kPreview,
+  kImages,
+  kDiff,
+  kData,
+  kDeploy,
+  kStart,
+  kStop,
+  kRestart,
+  kRemove,
+  kRemoveData
+};
+inline constexpr auto kProjectActionNames =
+    std::to_array<std::string_view>({"source", "preview", "images", "diff", "data", "deploy", "start", "stop",
+                                     "restart", "remove", "remove-data"});
 inline std::string_view name_of(ProjectAction action) {
   return kProjectActionNames[static_cast<size_t>(action)];
 }
@@ -43,11 +56,13 @@ struct ProjectJobRequest {
   std::map<std::string, std::string> variables = {};
   std::vector<std::string> removed_variables = {};
   std::string node_id = {};
-  bool has_no_home = false, pulls = false;
+  bool has_no_home = false, pulls = false, skips_checkpoint = false;
   bool is_new = false;                     // The request must not change an existing project.
   std::string shown = {};                  // the digest of the plan that the user has seen
   std::vector<std::string> accepted = {};  // questions
   uint64_t from = 0, to = 0;               // revisions
+  bool returns_data = false;               // with the revision `to`
+  std::string data_id = {};                // for kRemoveData
 
   bool changes_source() const {
     return !edit.files.empty() || edit.profiles || !variables.empty() || !removed_variables.empty();
@@ -58,7 +73,7 @@ Result<> check_project_edit(const ProjectEdit& edit);
 
 struct ProjectJob {
   ProjectAction action = ProjectAction::kSource;
-  std::string project = {};
+  std::string project = {};  // empty for kData, which covers all projects
   ProjectJobRequest request = {};
   std::string private_dir = {};  // It has the socket.
 };
@@ -84,11 +99,14 @@ void fields(A& a, ProjectJobRequest& request) {
   a("NodeID", request.node_id);
   a("Swarm", request.has_no_home);
   a("Pull", request.pulls);
+  a("NoCheckpoint", request.skips_checkpoint);
   a("New", request.is_new);
   a("Shown", request.shown);
   a("Accepted", request.accepted);
   a("From", request.from);
   a("To", request.to);
+  a("Data", request.returns_data);
+  a("ID", request.data_id);
 }
 template <class A>
 void fields(A& a, ProjectJob& job) {

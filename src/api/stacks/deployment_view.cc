@@ -27,6 +27,9 @@ JsonObject deployment_json(const StackDeployment& deployment, const access::Righ
   if (deployment.result != DeploymentResult::kNone) out["Result"] = name_of(deployment.result);
   if (is_undo_stuck(deployment)) out["Result"] = name_of(DeploymentResult::kFailed);
   if (deployment.plan.home) out["HasHome"] = true;
+  if (std::ranges::any_of(deployment.home.runs,
+                          [](const HomeRun& run) { return !run.data.with_data.empty(); }))
+    out["HasReturnedData"] = true;
   if (const auto& restored = deployment.current_plan().restored_revision) out["Restores"] = *restored;
   return out;
 }

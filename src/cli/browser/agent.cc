@@ -9,6 +9,7 @@
 #include "cli/deploy/sandbox.h"
 #include "cli/home/operations.h"
 #include "cli/options/key_values.h"
+#include "cli/stack/data.h"
 #include "cli/stack/projects.h"
 #include "client/swarm.h"
 #include "project/home/edit.h"
@@ -143,9 +144,29 @@ Result<JsonObject> diff_project(const client::Client& client, const ProjectJob& 
   return JsonObject{{"Plan", compose::plan_json(plan)}};
 }
 
+Result<JsonObject> describe_all_data(const compose::Context& ctx) {
+  TRY(const cli::DataList list, cli::collect_data(ctx));
+  JsonArray sets;
+  for (const cli::NodeData& data : list.sets)
+    sets.push_back(JsonObject{{"Project", data.project},
+                              {"NodeID", data.node_id},
+                              {"Node", data.node},
+                              {"ID", data.set.id},
+                              {"Kind", name_of(data.set.state)},
+                              {"Time", rfc3339(data.time())},
+                              {"Size", data.set.count_bytes()},
+                              {"Mounts", to_json(data.list_mounts())}});
+  return JsonObject{{"Data", std::move(sets)}, {"Warnings", to_json(list.warnings)}};
+}
+
 Result<JsonObject> run_project_job(const ProjectJob& job) {
   TRY(const compose::Context ctx, deploy::enter_sandbox(job.private_dir));
   if (job.action == ProjectAction::kDiff) return diff_project(ctx.client, job);
+  if (job.action == ProjectAction::kData) return describe_all_data(ctx);
+  if (job.action == ProjectAction::kRemoveData) {
+    TRYV(cli::remove_data_on_node(ctx, job.request.node_id, job.project, job.request.data_id));
+    return JsonObject();
+  }
   TRY(const Target target, find_target(ctx, job));
   if (job.action == ProjectAction::kPreview || job.action == ProjectAction::kDeploy)
     return review_and_deploy(ctx, target, job);

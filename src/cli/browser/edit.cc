@@ -5,6 +5,7 @@
 #include "base/fd.h"
 #include "cli/compose/swarm/removal.h"
 #include "cli/deploy/deployer.h"
+#include "cli/deploy/report.h"
 #include "cli/stack/export.h"
 #include "client/swarm.h"
 #include "compose/spec/scalars.h"
@@ -43,6 +44,11 @@ JsonArray describe_home_plan(const std::string& name, const project::Preparation
   return plan;
 }
 
+Json describe_data_changes(std::vector<project::DataChange> changes) {
+  for (project::DataChange& change : changes) change.source = deploy::format_mount_source(change.source);
+  return to_json(changes);
+}
+
 class EditDeployer {
  public:
   EditDeployer(const compose::Context& ctx, const Target& target, ProjectJobRequest request, bool is_dry_run)
@@ -57,7 +63,8 @@ class EditDeployer {
                  .pulls = request_.pulls,
                  .ask = std::bind_front(&EditDeployer::ask, this),
                  .report = &report_,
-                 .accepted = request_.accepted} {}
+                 .accepted = request_.accepted,
+                 .skips_checkpoint = request_.skips_checkpoint} {}
 
   Result<> run() {
     compose::ProjectLocation location{.name = target_.name, .dir = checkout_.root};
@@ -135,9 +142,13 @@ class EditDeployer {
     for (size_t i = 0; i < report_.plan.size(); ++i)
       if (const std::string& obstacle = report_.plan[i].obstacle; !obstacle.empty())
         plan[at_home + i].get_object().emplace("error", obstacle);
-    return {{"Places", std::move(places)}, {"Node", report_.node},
-            {"Adopts", report_.adopts},    {"FileChanges", to_json(preparation.file_changes)},
-            {"Plan", std::move(plan)},     {"Questions", to_json(list_texts(report_.questions))}};
+    return {{"Places", std::move(places)},
+            {"Node", report_.node},
+            {"Adopts", report_.adopts},
+            {"FileChanges", to_json(preparation.file_changes)},
+            {"Plan", std::move(plan)},
+            {"Questions", to_json(list_texts(report_.questions))},
+            {"DataChanges", describe_data_changes(preparation.data_changes)}};
   }
 
   // The loader's messages have the form PATH:LINE:COLUMN: TEXT.
@@ -199,12 +210,16 @@ Result<std::string> export_faithfully(const compose::Context& ctx, const Target&
 }  // namespace
 
 Result<JsonObject> prepare_rollback(const compose::Context& ctx, const ProjectJob& job) {
-  TRY(const auto plan,
-      deploy::prepare_rollback(ctx, job.project, job.request.to, {.accepted = job.request.accepted},
-                               job.action == ProjectAction::kPreview));
+  TRY(const auto plan, deploy::prepare_rollback(ctx, job.request.to,
+                                                {.project = job.project,
+                                                 .is_dry_run = job.action == ProjectAction::kPreview,
+                                                 .returns_data = job.request.returns_data,
+                                                 .consent = {.accepted = job.request.accepted}}));
   if (!plan) return JsonObject();
   return JsonObject{{"Plan", describe_home_plan(job.project, *plan)},
                     {"FileChanges", to_json(plan->file_changes)},
+                    {"DataChanges", describe_data_changes(plan->data_changes)},
+                    {"CanReturnData", plan->can_return_data},
                     {"Warnings", to_json(plan->warnings)},
                     {"Questions", to_json(plan->questions)}};
 }

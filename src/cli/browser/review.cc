@@ -56,10 +56,12 @@ Result<std::vector<std::string>> ask_about_earlier_homes(const compose::Context&
   return questions;
 }
 
-// It leaves out which tasks restart, because that changes while a service is failing.
+// It leaves out which tasks restart and how large the data is, because these change while the services run.
 std::string digest_plan(const JsonObject& preview) {
   JsonArray plan = array_at(preview, {"Plan"});
   for (Json& change : plan) change.get_object().erase("restarts");
+  for (const Json& change : array_at(preview, {"DataChanges"}))
+    plan.emplace_back(string_at(change, {"Action"}) + " " + string_at(change, {"Source"}));
   return sha256_hex(dump(JsonObject{{"Plan", plan}, {"FileChanges", array_at(preview, {"FileChanges"})}}));
 }
 

@@ -89,6 +89,8 @@ constexpr Example kExamples[] = {
     {"deploy", "Deploy each directory below apps, now and after each push",
      "--follow 'https://git.example.org/home.git#main:apps/*'"},
     {"stack rollback", "Undo the last deployment of the stack \"shop\"", "shop"},
+    {"stack rollback", "Return the project \"shop\" to revision 4, with the data that it had then",
+     "--data shop 4"},
     {"stack deploy", "Deploy the stack \"shop\" and wait for the result", "-c compose.yaml --wait shop"},
     {"secret create", "Store the content of a file as a secret", "db-password password.txt"},
     {"config create", "Store a configuration file in the swarm", "nginx-conf nginx.conf"},

@@ -192,10 +192,12 @@ class ProjectDeployer {
   // ---- Without a home
 
   Result<> load_without_home() {
-    const bool has_variables = !project_.set_variables.empty() || !project_.removed_variables.empty();
-    if (!project_.node.empty() || !project_.directory.empty() || (has_variables && !project_.checkout))
-      return fail(Code::kInvalid,
-                  "--node, --directory, --env and --env-rm do not apply to a project without a home");
+    const bool has_settings = !project_.set_variables.empty() || !project_.removed_variables.empty() ||
+                              project_.takes_checkpoints.has_value();
+    if (!project_.node.empty() || !project_.directory.empty() || (has_settings && !project_.checkout))
+      return fail(
+          Code::kInvalid,
+          "--node, --directory, --env, --env-rm and --checkpoints do not apply to a project without a home");
     if (project_.checkout) TRYV(project_.checkout->examine(project_.load));
     TRY(const compose::Project project, compose::load_project(project_.load, compose::read_project_file));
     for (const std::string& warning : project.warnings) options_.warn(warning);
@@ -257,6 +259,7 @@ class ProjectDeployer {
         .has_name = !load.name.empty(),
         .set_variables = project_.set_variables,
         .removed_variables = project_.removed_variables,
+        .takes_checkpoints = project_.takes_checkpoints,
         .home = project_.home,
         .commit = project_.checkout ? project_.checkout->commit : "",
         .edit = project_.edit};
@@ -287,6 +290,7 @@ class ProjectDeployer {
                          .directory = project_.directory,
                          .is_dry_run = project_.is_dry_run,
                          .pulls = project_.pulls,
+                         .skips_checkpoint = project_.skips_checkpoint,
                          .is_move = info_.home && info_.service_count > 0 && info_.home->node_id != node_id_},
                      project_.checkout);
     return explain_role(read_swarm_state());
@@ -333,6 +337,10 @@ class ProjectDeployer {
     if (!preparation_.missing_variables.empty()) return fail(describe_missing_variables());
     if (preparation_.release.content.empty()) return {};  // A home of 0.22 asks before it has a plan.
     TRY(release_, decode_json<project::Release>(preparation_.release.content));
+    if (project_.takes_checkpoints == false && !release_.waives_checkpoints)
+      preparation_.warnings.push_back(
+          "node " + node_name_ +
+          " takes no checkpoints yet, and cannot store --checkpoints: repeat the flag after its upgrade");
     if (project_.checkout) TRYV(project_.checkout->examine(location_.dir, release_));
     if (session_->copy())
       std::ranges::move(session_->copy()->list_untracked_changes(location_.dir, release_),

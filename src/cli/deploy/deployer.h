@@ -37,10 +37,12 @@ struct ProjectOptions {
   std::optional<FollowOptions> followed = {};
   std::optional<ProjectEdit> edit = {};  // The home applies it to its directory, so no local file is read.
   ProjectReport* report = nullptr;
-  bool abandons_data = false;              // --abandon-data
-  std::string home = {};                   // the HOME of the person who deploys; empty if unknown
-  std::string directory = {};              // --directory
-  std::vector<std::string> accepted = {};  // the statements that a person has agreed to already
+  bool abandons_data = false;                  // --abandon-data
+  std::string home = {};                       // the HOME of the person who deploys; empty if unknown
+  std::string directory = {};                  // --directory
+  std::vector<std::string> accepted = {};      // the statements that a person has agreed to already
+  bool skips_checkpoint = false;               // --no-checkpoint
+  std::optional<bool> takes_checkpoints = {};  // --checkpoints
 };
 
 // Makes the machine a swarm of one node, if the user agrees.

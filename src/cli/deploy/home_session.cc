@@ -1,5 +1,6 @@
 #include "cli/deploy/home_session.h"
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 #include <thread>
@@ -80,27 +81,41 @@ Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, 
   });
 }
 
-Result<std::optional<project::Preparation>> prepare_rollback(const compose::Context& ctx,
-                                                             const std::string& name, uint64_t revision,
-                                                             project::Consent consent, bool is_dry_run) {
-  const client::ProjectApi api(ctx.client, name);
+static Result<std::optional<project::Preparation>> request_rollback_plan(const compose::Context& ctx,
+                                                                         uint64_t revision,
+                                                                         project::PrepareRequest& request) {
+  const client::ProjectApi api(ctx.client, request.project);
   const Result<client::ProjectInfo> info = api.inspect();
+  if (!info && request.returns_data) return fail(info.error());
   if (!info || !info->home || info->home->node_id.empty()) return std::nullopt;
   TRY(client::HomeReleaseInfo current, api.read_release());
   TRY(client::HomeReleaseInfo target, api.read_release(std::to_string(revision)));
   if (target.release.content.empty()) return std::nullopt;
   TRY(const client::LocalNodeInfo local, ctx.client.swarm().local_node());
-  const project::PrepareRequest request{.project = name,
-                                        .target = std::move(target.release),
-                                        .is_dry_run = is_dry_run,
-                                        .consent = std::move(consent),
-                                        .current = std::move(current.release),
-                                        .kept_origins = std::move(current.origins)};
+  request.target = std::move(target.release);
+  request.current = std::move(current.release);
+  request.kept_origins = std::move(current.origins);
   TRY(const Json response, call_home(ctx, info->home->node_id == local.node_id ? "" : info->home->node_id,
                                      "prepare", encode_json(request)));
   TRY(project::Preparation preparation, from_json<project::Preparation>(response));
   // A home of 0.22 takes the request for a deployment.
   return preparation.needs_upload ? std::nullopt : std::optional(std::move(preparation));
+}
+
+Result<std::optional<project::Preparation>> prepare_rollback(const compose::Context& ctx, uint64_t revision,
+                                                             project::PrepareRequest request) {
+  TRY(std::optional<project::Preparation> plan, request_rollback_plan(ctx, revision, request));
+  if (!request.returns_data) return plan;
+  if (!request.target)
+    return fail(Code::kConflict, fmt::format("only containers at a project's home have checkpoints, and "
+                                             "revision {} of {} has none: roll back without --data",
+                                             revision, request.project));
+  // A home of 0.22 ignores that part of the request.
+  if (!plan || std::ranges::count(plan->data_changes, project::DataChange::Action::kReturn,
+                                  &project::DataChange::action) == 0)
+    return fail(Code::kConflict,
+                "the project's node runs a release without checkpoints: roll back without --data");
+  return plan;
 }
 
 Result<> HomeSession::upload(const std::vector<std::string>& paths) const {

@@ -20,10 +20,9 @@ Result<Json> call_home(const compose::Context& ctx, const std::string& node_id, 
                        const std::string& request);
 
 // Returns the plan at home for a rollback, or nullopt if the revision has none. The home lets the rollback
-// pass once no question remains.
-Result<std::optional<project::Preparation>> prepare_rollback(const compose::Context& ctx,
-                                                             const std::string& name, uint64_t revision,
-                                                             project::Consent consent, bool is_dry_run);
+// pass once no question remains. It adds the releases to the request.
+Result<std::optional<project::Preparation>> prepare_rollback(const compose::Context& ctx, uint64_t revision,
+                                                             project::PrepareRequest request);
 
 class HomeSession {
  public:

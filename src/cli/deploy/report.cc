@@ -4,6 +4,8 @@
 
 #include "cli/command/session.h"
 #include "cli/compose/swarm/plan.h"
+#include "cli/format/values.h"
+#include "project/machine/engine.h"
 
 namespace panal::deploy {
 
@@ -37,12 +39,29 @@ void print_availability_advice(const compose::ProjectPlaces& places, const std::
         "A service's data can move with it in a cluster volume: see \"panal volume adopt --help\".");
 }
 
+std::string format_mount_source(const std::string& source) {
+  return project::Mount{source}.is_anonymous() ? cli::short_id(source) : source;
+}
+
+static std::string format_data_change(const project::DataChange& change) {
+  using enum project::DataChange::Action;
+  std::string mount = format_mount_source(change.source);
+  if (change.size_bytes > 0)
+    mount += fmt::format(" ({}{})", change.action == kLeaveOut ? "at least " : "",
+                         cli::format_size(static_cast<double>(change.size_bytes), 3));
+  const std::string line = change.action == kCopy       ? "copy " + mount + " to a checkpoint"
+                           : change.action == kLeaveOut ? "leave " + mount + " out of the checkpoint"
+                                                        : "return the data of " + mount;
+  return change.detail.empty() ? line : line + ": " + change.detail;
+}
+
 std::vector<std::string> format_home_plan(const project::Preparation& preparation) {
   std::vector<std::string> lines = preparation.file_changes;
   if (const size_t count = lines.size(); count > kMaxListedFileChanges) {
     lines.resize(kMaxListedFileChanges);
     lines.push_back(fmt::format("and {} more files", count - kMaxListedFileChanges));
   }
+  std::ranges::transform(preparation.data_changes, std::back_inserter(lines), format_data_change);
   for (const project::ContainerChange& change : preparation.changes) {
     lines.push_back(fmt::format("{} container {}", name_of(change.action), change.service));
     if (!change.image.empty()) lines.push_back("  image: " + change.image);

@@ -8,6 +8,8 @@ namespace panal::deploy {
 std::vector<std::string> format_places(const compose::ProjectPlaces& places, const std::string& node);
 // Prints the edits that would let each service at home survive its node.
 void print_availability_advice(const compose::ProjectPlaces& places, const std::string& node);
+// Shortens the name of an anonymous volume.
+std::string format_mount_source(const std::string& source);
 std::vector<std::string> format_home_plan(const project::Preparation& preparation);
 
 }  // namespace panal::deploy

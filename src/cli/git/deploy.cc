@@ -51,6 +51,7 @@ Result<GitFollowRequest> read_source_flags(const cli::Args& args, const deploy::
                                       .profiles = flags.load.profiles,
                                       .variables = flags.set_variables,
                                       .removed_variables = flags.removed_variables,
+                                      .takes_checkpoints = flags.takes_checkpoints,
                                       .has_no_home = flags.has_no_home,
                                       .timeout_seconds = options.timeout.count(),
                                       .user = args.get("user"),
@@ -84,6 +85,7 @@ Result<int> deploy_directory(const compose::Context& ctx, deploy::ProjectOptions
   project.is_dry_run = flags.is_dry_run;
   project.accepts_all = flags.accepts_all;
   project.abandons_data = flags.abandons_data;
+  project.skips_checkpoint = flags.skips_checkpoint;
   TRY(const compose::ProjectLocation location, locate_in_checkout(project));
   return compose::run_interruptibly(location.name, options, [&](const compose::DeployOptions& interruptible) {
     return deploy::deploy_project(ctx, location, project, interruptible);

@@ -22,6 +22,7 @@ deploy::ProjectOptions make_project_options(deploy::Checkout& checkout, const st
   if (options.has_no_home) return project;
   project.set_variables = options.variables;
   project.removed_variables = options.removed_variables;
+  project.takes_checkpoints = options.takes_checkpoints;
   return project;
 }
 

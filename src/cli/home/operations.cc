@@ -10,6 +10,7 @@
 #include "project/home/edit.h"
 #include "project/model/requests.h"
 #include "project/plan/neighbors.h"
+#include "project/state/data_sets.h"
 
 namespace panal::home {
 
@@ -100,6 +101,14 @@ static Result<JsonObject> remove_compose_project(const compose::Context& ctx, co
 
 Result<JsonObject> run_operation(const compose::Context& ctx, const project::Machine& machine,
                                  const project::OperationRequest& request) {
+  if (request.action == ProjectAction::kData) {
+    TRY(const auto sets, project::list_data(machine));
+    return JsonObject{{"Data", to_json(sets)}};
+  }
+  if (request.action == ProjectAction::kRemoveData) {
+    TRYV(project::remove_data(machine, request.project, request.data_id));
+    return JsonObject();
+  }
   const project::Store store(machine, request.project);
   if (request.action == ProjectAction::kRemove) {
     // A new project of that name then finds the variables, and the daemon records where the data is.

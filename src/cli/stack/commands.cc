@@ -21,6 +21,7 @@
 #include "cli/service/commands.h"
 #include "cli/service/list.h"
 #include "cli/service/progress.h"
+#include "cli/stack/data.h"
 #include "cli/stack/export.h"
 #include "cli/stack/projects.h"
 #include "cli/stack/revisions.h"
@@ -205,12 +206,16 @@ constexpr Flag kQuietRevisions[] = {
 constexpr Flag kStackRollback[] = {
     {"abandon-data", 0, FlagType::kBool,
      "Roll a project back even if a service then starts without the data that it had"},
+    {"data", 0, FlagType::kBool,
+     "Also return the project's data to that of the revision, and set the current data aside"},
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to run"},
     {"dry-run", 0, FlagType::kBool, "Check the rollback and show what would change, but change nothing"},
     {"quiet", 'q', FlagType::kBool, "Hide the progress output"},
     {"timeout", 0, FlagType::kDuration, "Fail the rollback if it has not succeeded within this time"},
     {"yes", 'y', FlagType::kBool, "Accept the consequences that are printed, except for abandoning data"},
 };
+constexpr Flag kQuietData[] = {{"quiet", 'q', FlagType::kBool, "Print only IDs"}};
+constexpr Flag kRemoveData[] = {{"force", 'f', FlagType::kBool, "Do not ask for confirmation"}};
 constexpr Flag kStackCancel[] = {
     {"force", 'f', FlagType::kBool, "Roll back even if that interrupts a running job"}};
 constexpr Flag kStackSource[] = {
@@ -338,6 +343,18 @@ CommandTable stack_commands() {
        "Return the services of a stack to an earlier revision",
        {kStackRollback},
        roll_back_stack},
+      {"stack data ls",
+       "stack data list",
+       "[PROJECT]",
+       "List checkpoints and data that was set aside",
+       {kFormat, kQuietData},
+       list_stack_data},
+      {"stack data rm",
+       "stack data remove",
+       "PROJECT ID [ID...]",
+       "Delete checkpoints or data that was set aside",
+       {kRemoveData},
+       remove_stack_data},
       {"stack export", "", "STACK", "Print a Compose file for a running stack", {}, export_stack},
       {"stack source",
        "",

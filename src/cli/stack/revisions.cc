@@ -41,7 +41,8 @@ static void print_last_deployment(const client::StackHistoryInfo& history, const
   if (!is_latest || last.failure.message.empty()) return;
   print_escaped_line("The last deployment has failed: " + last.failure.message);
   for (const std::string& line : compose::format_failure_output(last.failure)) print_escaped_line(line);
-  if (!last.undo_error.empty()) print_escaped_line("Its undo has failed: " + last.undo_error);
+  if (!last.undo_error.empty()) print_escaped_line("Its undo is incomplete: " + last.undo_error);
+  for (const std::string& warning : last.warnings) print_escaped_line("WARNING: " + warning);
 }
 
 Result<int> list_revisions(Session& session) {
@@ -113,6 +114,11 @@ Result<int> diff_stack(Session& session) {
 
 // ---- stack rollback
 
+static bool returns_data(const std::optional<project::Preparation>& at_home) {
+  return at_home && std::ranges::count(at_home->data_changes, project::DataChange::Action::kReturn,
+                                       &project::DataChange::action) > 0;
+}
+
 // The home's own plan says more than the swarm knows about its containers.
 static void print_rollback(const std::string& stack, const std::optional<project::Preparation>& at_home,
                            std::string_view verb, const client::StackApi::Rollback& rollback) {
@@ -122,13 +128,18 @@ static void print_rollback(const std::string& stack, const std::optional<project
   std::vector<std::string> lines = at_home ? deploy::format_home_plan(*at_home) : std::vector<std::string>();
   std::ranges::move(compose::format_plan(plan), std::back_inserter(lines));
   const std::string subject = (at_home ? "The project " : "The stack ") + stack;
+  const std::string advice =
+      at_home && at_home->can_return_data ? " To return that revision's data too, add --data." : "";
   if (plan.empty() && lines.empty())
-    return print_escaped_line(fmt::format("{} already equals revision {}.", subject, rollback.revision));
+    return print_escaped_line(
+        fmt::format("{} already equals revision {}.{}", subject, rollback.revision, advice));
   print_escaped_line(fmt::format("{} {} to revision {}:", subject, verb, rollback.revision));
   std::ranges::for_each(lines, print_escaped_line);
-  print_escaped_line(
-      "A rollback runs no job or one-time command, and does not touch volume data, which keeps what the "
-      "later revisions have written.");
+  print_escaped_line(returns_data(at_home) ? "A rollback runs no job or one-time command."
+                                           : "A rollback runs no job or one-time command, and does not touch "
+                                             "volume data, which keeps what the "
+                                             "later revisions have written." +
+                                                 advice);
   std::fflush(stdout);
   for (const auto& warnings : {rollback.warnings, at_home ? at_home->warnings : std::vector<std::string>()})
     for (const std::string& warning : warnings) print_stack_warning(escape_control_characters(warning));
@@ -141,7 +152,11 @@ static Result<std::optional<project::Preparation>> agree_on_rollback(
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   const bool is_dry_run = session.args.get_bool("dry-run");
   for (project::Consent consent{session.args.get_bool("yes"), session.args.get_bool("abandon-data")};;) {
-    TRY(auto plan, deploy::prepare_rollback(ctx, stack, preview.revision, consent, is_dry_run));
+    TRY(auto plan, deploy::prepare_rollback(ctx, preview.revision,
+                                            {.project = stack,
+                                             .is_dry_run = is_dry_run,
+                                             .returns_data = session.args.get_bool("data"),
+                                             .consent = consent}));
     if (!plan) return plan;
     for (const project::Consequence& consequence : plan->consequences)
       if ((is_dry_run || consent.covers(consequence)) &&
@@ -161,7 +176,7 @@ Result<int> roll_back_stack(Session& session) {
   TRY(compose::DeployOptions options, stack_wait_options(args));
   const auto info = client::ProjectApi(session.client, stack).inspect();
   std::optional<project::Preparation> at_home;
-  if (args.get_bool("dry-run") || (info && info->home)) {
+  if (args.get_bool("dry-run") || args.get_bool("data") || (info && info->home)) {
     TRY(const auto preview,
         client::StackApi(session.client, stack).roll_back({revision}, client::StackApi::Mode::kDryRun));
     TRY(at_home, agree_on_rollback(session, preview));

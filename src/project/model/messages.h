@@ -129,11 +129,13 @@ struct Preparation {
   bool is_unchanged = false;  // The containers run the release, and have been up for their monitor period.
 };
 
-// Asks for the project's source or the state of its images, or starts or stops its containers.
+// Asks for the project's source or the state of its images, starts or stops its containers, or lists or
+// removes copies of data.
 struct OperationRequest {
   ProjectAction action = ProjectAction::kSource;
   std::string project = {};
   HomeRelease current = {};  // empty for a project that Compose runs
+  std::string data_id = {};  // for kRemoveData
 };
 
 template <class A>
@@ -141,6 +143,7 @@ void fields(A& a, OperationRequest& request) {
   a("Action", request.action);
   a("Project", request.project);
   a("Current", request.current);
+  a.opt("DataID", request.data_id);
 }
 template <class A>
 void fields(A& a, PrepareRequest& request) {

@@ -89,8 +89,8 @@ class OutcomeReport {
         deployment_.base_revision == 0
             ? fmt::format("The services of the new {} {} were removed.", kind, stack_)
             : fmt::format("The {} {} returns to revision {}.", kind, stack_, deployment_.base_revision);
-    return fmt::format("The deployment has failed: {}. {} Named volumes keep their current data.", cause_,
-                       undo);
+    return fmt::format("The deployment has failed: {}. {}{}", cause_, undo,
+                       deployment_.has_returned_data ? "" : " Named volumes keep their current data.");
   }
 
   std::string describe_supersession() const {
@@ -102,7 +102,7 @@ class OutcomeReport {
   std::string explain_atomic_failure() const {
     if (deployment_.undo_error.empty()) return "the deployment has failed: " + cause_;
     options_.warn("The deployment has failed: " + cause_ + ".");
-    return "the undo has failed: " + escape_control_characters(deployment_.undo_error);
+    return "the undo is incomplete: " + escape_control_characters(deployment_.undo_error);
   }
 
   std::optional<int64_t> failed_job_exit_code() const {
