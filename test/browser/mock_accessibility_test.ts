@@ -55,7 +55,7 @@ async function openGroup(group: Locator): Promise<void> {
 const sizes = { desk: { width: 1440, height: 900 }, tablet: { width: 900, height: 900 }, phone: { width: 390, height: 844 } };
 const routes = [
   '#/', '#/new', '#/new/git', '#/projects/immich', '#/projects/immich/usage', '#/projects/immich/events', '#/projects/immich/source', '#/services/s-informes', '#/containers', '#/nodes/n-nas',
-  '#/storage/images', '#/sites', '#/settings', '#/settings/networks', '#/problems', '#/nodes', '#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/storage',
+  '#/storage/images', '#/storage/checkpoints', '#/sites', '#/settings', '#/settings/networks', '#/problems', '#/nodes', '#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/storage',
 ];
 
 for (const [size, viewport] of Object.entries(sizes)) {

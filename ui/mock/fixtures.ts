@@ -98,6 +98,10 @@ export function withProjects(world: World, count: number): World {
       Host: `${stack}.example.org`, Path: '/', Label: 'panal.ingress', Service: `${stack}_web`, ServiceID: '', Tasks: 1, ServingNodes: 5, ExpectedNodes: 5,
       Certificate: 'acme', Expires: '2030-03-04T05:06:07Z', Error: '', CertificateError: '',
     });
+    world.dataSets.push({
+      Project: stack, NodeID: 'n-nas', Node: 'nas', ID: (0x3f2a9c1d04b7 * (i + 1)).toString(16).slice(-12), Kind: i % 2 ? 'set-aside' : 'checkpoint',
+      Time: new Date((world.now() - 7200 * (i + 1)) * 1000).toISOString(), Size: 0.4 * gb * (i + 1), Mounts: [`${stack}_db`, `/srv/${stack}/config`],
+    });
   }
   return world;
 }

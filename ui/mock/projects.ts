@@ -84,8 +84,21 @@ function remove(world: World, stack: string): object {
   return {};
 }
 
-export function runOperation(world: World, stack: string, action: string, edit: Edit): object {
-  const operations: Record<string, (world: World, stack: string, edit: Edit) => object> = { preview, deploy, source, remove };
+function data(world: World): object {
+  const down = [...world.nodes.values()].filter(({ state }) => state !== 'ready');
+  return { Data: world.dataSets, Warnings: down.map(({ name }) => `node ${name} has not listed its data: it is not ready`) };
+}
+
+type Request = Edit & { NodeID?: string; ID?: string };
+
+function removeData(world: World, stack: string, { NodeID, ID }: Request): object {
+  const found = world.dataSets.find((set) => set.Project === stack && set.NodeID === NodeID && set.ID === ID);
+  world.dataSets = world.dataSets.filter((set) => set !== found);
+  return found ? {} : { Error: 'no such data' };
+}
+
+export function runOperation(world: World, stack: string, action: string, edit: Request): object {
+  const operations: Record<string, (world: World, stack: string, edit: Request) => object> = { preview, deploy, source, remove, data, 'remove-data': removeData };
   return operations[action]?.(world, stack, edit) ?? { Error: `the mock has no action ${action}` };
 }
 

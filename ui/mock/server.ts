@@ -70,8 +70,8 @@ export function serve(world: World, built: string, port: number, lab = new MockL
       const path = url.pathname.slice(base.length);
       const body = await readBody(request);
       if (path === '/images/create' && !isLab) return await world.images.pull(url.searchParams.get('fromImage') ?? '', response);
-      const [, project, action = ''] = /^\/panal\/projects\/(.+)\/(\w+)$/.exec(path) ?? [];
-      if (project) return void response.end(`${JSON.stringify({ Result: runOperation(world, project, action, body ?? {}) })}\n`);
+      const [, project = '', action] = /^\/panal\/projects\/(?:(.+)\/)?([\w-]+)$/.exec(path) ?? [];
+      if (action && method === 'POST') return void response.end(`${JSON.stringify({ Result: runOperation(world, project, action, body ?? {}) })}\n`);
       if (request.headers['x-panal-login']) world.logins.push(decodeURIComponent(String(request.headers['x-panal-login'])));
       const result = isLab ? lab.handle(method, path, url.searchParams, body) : handleRequest(world, method, path, url.searchParams, body);
       return send(response, result.status, result.body);

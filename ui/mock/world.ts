@@ -1,6 +1,7 @@
 // A simulated swarm that schedules, replaces and moves tasks much faster than a real one.
 import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
+import type { DataSet } from '../src/projects/project_api';
 import { type BackupState, type Change, type NodeRow, type PathState, type Problem, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
 import type { Verdict } from '../src/state/verdict';
 import { Images } from './images';
@@ -37,6 +38,7 @@ export class World {
   paths: PathState = {};
   /** Verdicts on containers, and those that replace a service's own. */
   verdicts: Verdict[] = [];
+  dataSets: DataSet[] = [];
   /** The HTTP status of GET /panal/status. */
   statusCode = 200;
   private problems: Problem[] = [];

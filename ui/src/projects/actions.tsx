@@ -9,7 +9,7 @@ import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { shellQuote } from '../text/shell_quote';
 import { deploy, setOperation } from './operations';
-import { Preview } from './plan';
+import { NoCheckpoint, Preview, noCheckpointFlag } from './plan';
 import { type EditResult, type ProjectSummary, type Source, callOrThrow } from './project_api';
 import type { Project } from './project_list';
 import { saveDraft } from './source_editor';
@@ -124,11 +124,13 @@ function ImageCheck({ project, close }: Props) {
   const check = useLoad('images', (signal) => callOrThrow<{ Images?: ImageState[] }>(engine, project, 'images', {}, { signal }), { isOnce: true });
   const images = check.value?.Images ?? [];
   const canUpdate = project.Kind !== 'compose' && images.some(({ State }) => State === 'outdated');
-  const preview = useLoad(canUpdate && 'preview', (signal) => callOrThrow<EditResult>(engine, project, 'preview', { Pull: true }, { signal }), { isOnce: true });
+  const [skipsCheckpoint, setSkipsCheckpoint] = useState(false);
+  const edit = { Pull: true, NoCheckpoint: skipsCheckpoint };
+  const preview = useLoad(canUpdate && JSON.stringify(edit), (signal) => callOrThrow<EditResult>(engine, project, 'preview', edit, { signal }), { isOnce: true });
   return (
     <ConfirmForm
-      title={msg('images')} effects={[msg('sameTag')]} command={`panal deploy -p ${shellQuote(project.Name)} --pull`} {...(canUpdate && { submitLabel: msg('update') })}
-      isReady={Boolean(preview.value)} execute={() => Promise.resolve(void deploy(engine, project, { Pull: true }, preview.value ?? {}))} close={close}
+      title={msg('images')} effects={[msg('sameTag')]} command={`panal deploy -p ${shellQuote(project.Name)} --pull${skipsCheckpoint ? ` ${noCheckpointFlag}` : ''}`} {...(canUpdate && { submitLabel: msg('update') })}
+      isReady={Boolean(preview.value)} execute={() => Promise.resolve(void deploy(engine, project, edit, preview.value ?? {}))} close={close}
     >
       <LoadState of={check} />
       <ul>
@@ -136,6 +138,7 @@ function ImageCheck({ project, close }: Props) {
           <li key={Service}><b>{Service}</b> <code>{Image}</code> <span class={State === 'outdated' ? 'marked' : 'muted'}>{msg(State)}{Message && `: ${Message}`}</span></li>
         ))}
       </ul>
+      {canUpdate && project.Kind === 'project' && <NoCheckpoint value={skipsCheckpoint} change={setSkipsCheckpoint} />}
       {canUpdate && <LoadState of={preview} />}
       {preview.value && <><p>{msg('besides')}</p><Preview name={project.Name} preview={preview.value} /></>}
     </ConfirmForm>

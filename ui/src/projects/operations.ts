@@ -120,9 +120,9 @@ export function deployWithCredentials(engine: ApiClient, target: Target, edit: E
 }
 
 /** A home refuses a rollback that has a consequence, unless it has got the user's consent first. */
-export function rollBack(engine: ApiClient, { Name: name, Kind }: ProjectSummary, revision: number, agreement: Agreement): Promise<boolean> {
+export function rollBack(engine: ApiClient, { Name: name, Kind }: ProjectSummary, revision: number, returnsData: boolean, agreement: Agreement): Promise<boolean> {
   return run(name, 'rollback', async (update) => {
-    const prepare = (consent: object) => call<EditResult>(engine, { Name: name }, 'deploy', { To: revision, ...consent });
+    const prepare = (consent: object) => call<EditResult>(engine, { Name: name }, 'deploy', { To: revision, Data: returnsData, ...consent });
     if (Kind === 'project' && !await agree(name, prepare, agreement, update)) return;
     const { ID, Warnings } = await engine.post<{ ID?: string; Warnings?: string[] }>(stackPath(name, `rollback?revision=${revision}&follow=1&wait=1`));
     update({ warnings: Warnings ?? [], state: ID ? 'working' : 'unchanged' });

@@ -1,6 +1,8 @@
 // Shows what a deployment will create, update, remove and leave unchanged, or what a revision has done.
+import { Checkbox } from '../components/fields';
 import { defineMessages } from '../text/messages';
-import type { EditResult, PlanEntry } from './project_api';
+import { formatSize } from '../text/sizes';
+import type { DataChange, EditResult, PlanEntry } from './project_api';
 
 const msg = defineMessages({
   create: ['Will be created', 'Se creará'],
@@ -29,6 +31,11 @@ const msg = defineMessages({
   newName: ['The content of an existing config cannot be changed. Give the config a new name with "name:", and the services will switch to it.', 'El contenido de una configuración existente no se puede cambiar. Dale un nombre nuevo con "name:" y los servicios pasarán a usarla.'],
   restarts: ['{n} task will restart.|{n} tasks will restart.', 'Se reiniciará {n} tarea.|Se reiniciarán {n} tareas.'],
   runsJob: ['The job will run.', 'El trabajo se ejecutará.'],
+  copy: ['Will be copied to a checkpoint', 'Se copiará a un punto de control'],
+  'leave-out': ['Left out of the checkpoint', 'Queda fuera del punto de control'],
+  return: ['Data that will return', 'Datos que se recuperarán'],
+  atLeast: ['at least {size}', 'al menos {size}'],
+  noCheckpoint: ['Deploy without a checkpoint', 'Desplegar sin punto de control'],
 });
 
 const groups = ['stuck', 'create', 'update', 'remove', 'keep'] as const;
@@ -77,14 +84,38 @@ export function Plan({ plan, project, isPast = false }: { plan: readonly PlanEnt
   );
 }
 
+function DataPlan({ changes }: { changes: readonly DataChange[] }) {
+  return (
+    <>
+      {(['return', 'copy', 'leave-out'] as const).map((action) => {
+        const all = changes.filter(({ Action }) => Action === action);
+        const sizeOf = (bytes: number) => (action === 'leave-out' ? msg('atLeast', { size: formatSize(bytes) }) : formatSize(bytes));
+        return all.length > 0 && (
+          <section key={action} class="plan">
+            <h3>{msg(action)}</h3>
+            <ul>{all.map(({ Source, Size, Detail }) => <li key={Source}><code>{Source}</code> {Size > 0 && <span class="muted whole">{sizeOf(Size)}</span>}{Detail && <div class="muted">{Detail}</div>}</li>)}</ul>
+          </section>
+        );
+      })}
+    </>
+  );
+}
+
+export const noCheckpointFlag = '--no-checkpoint';
+
+export function NoCheckpoint({ value, change }: { value: boolean; change: (value: boolean) => void }) {
+  return <Checkbox value={value} change={change}>{msg('noCheckpoint')}</Checkbox>;
+}
+
 export function Preview({ name, preview }: { name: string; preview: EditResult }) {
-  const { Plan: plan = [], Places = [], Node, FileChanges = [], Warnings = [], Questions = [], Error: error } = preview;
+  const { Plan: plan = [], Places = [], Node, FileChanges = [], DataChanges = [], Warnings = [], Questions = [], Error: error } = preview;
   const namesOf = (isInSwarm: boolean) => Places.filter(({ InSwarm = false }) => InSwarm === isInSwarm).map(({ Service }) => Service).join(', ');
   const places = [namesOf(false) && msg('atHome', { node: Node, names: namesOf(false) }), namesOf(true) && msg('inSwarm', { names: namesOf(true) })];
   return (
     <>
       <Plan plan={plan} project={name} />
-      {!error && !FileChanges.length && plan.every(({ act }) => act === 'keep') && <p>{msg('noChanges')}</p>}
+      <DataPlan changes={DataChanges} />
+      {!error && !FileChanges.length && !DataChanges.length && plan.every(({ act }) => act === 'keep') && <p>{msg('noChanges')}</p>}
       <div class="muted small">{[...places, ...FileChanges].map((text) => text && <p key={text}>{text}</p>)}</div>
       {Warnings.map((text) => <p key={text} class="small">{text}</p>)}
       {Questions.map((text) => <p key={text} class="bad">{text}</p>)}

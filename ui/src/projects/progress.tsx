@@ -21,7 +21,8 @@ const msg = defineMessages({
   asking: ['Confirm to continue', 'Confirma para continuar'],
   interrupted: ['The connection was lost', 'Se perdió la conexión'],
   mayGoOn: ['The deployment may still be in progress.', 'Puede que el despliegue siga en curso.'],
-  restored: ['An undo does not touch data, which keeps what the failed deployment has written.', 'Deshacer no toca los datos, que conservan lo que haya escrito el despliegue fallido.'],
+  dataStays: ['The data keeps what the failed deployment has written.', 'Los datos conservan lo que haya escrito el despliegue fallido.'],
+  dataReturned: ['Data has returned to its checkpoint. What it has replaced is listed under Storage, Checkpoints.', 'Los datos han vuelto a su punto de control. Lo que han reemplazado aparece en Datos, Puntos de control.'],
   stale: ['The plan has changed since it was shown. This is the current one:', 'El plan ha cambiado desde que se mostró. Este es el actual:'],
   lastLines: ['Last lines of the output', 'Últimas líneas de la salida'],
   agree: ['Continue', 'Continuar'],
@@ -61,7 +62,7 @@ function Steps({ name, operation, close }: { name: string; operation: Operation;
       <Output text={deployment?.Output || (state === 'done' || state === 'unchanged' ? '' : output)} />
       {state === 'working' && <ul>{Object.entries(deployment?.Progress ?? {}).map(([service, text]) => <li key={service}><b>{service}</b> <span class="muted">{text}</span></li>)}</ul>}
       {[...new Set([...warnings, ...deployment?.Warnings ?? []])].map((text) => <p key={text} class="small">{text}</p>)}
-      {state === 'undone' && <p class="muted">{msg('restored')}</p>}
+      {state === 'undone' && <p class="muted">{msg(deployment?.HasReturnedData ? 'dataReturned' : 'dataStays')}</p>}
       {state === 'interrupted' && <p>{msg('mayGoOn')}</p>}
       {state === 'asking' && (
         <>

@@ -13,6 +13,8 @@ export interface Deployment {
   /** The last lines of the failed task or container. */
   Output?: string;
   UndoError?: string;
+  /** Its undo has put a checkpoint in place. */
+  HasReturnedData?: boolean;
   Warnings?: string[];
 }
 
@@ -61,6 +63,27 @@ export interface PlanEntry {
   error?: string;
 }
 
+/** What a deployment or a rollback does with the data of a mount. */
+export interface DataChange {
+  Action: 'copy' | 'leave-out' | 'return';
+  Source: string;
+  /** In bytes. It is a lower bound for a mount that is left out, and 0 if unknown. */
+  Size: number;
+  Detail: string;
+}
+
+/** A checkpoint, or data that was set aside. */
+export interface DataSet {
+  Project: string;
+  NodeID: string;
+  Node: string;
+  ID: string;
+  Kind: 'checkpoint' | 'before-failure' | 'set-aside';
+  Time: string;
+  Size: number;
+  Mounts: string[];
+}
+
 export interface Source {
   Files?: SourceFile[];
   Variables?: Record<string, string>;
@@ -79,10 +102,13 @@ export interface Edit {
   RemovedVariables?: string[];
   Swarm?: boolean;
   Pull?: boolean;
+  NoCheckpoint?: boolean;
   /** The daemon refuses it if the name is taken. */
   New?: boolean;
   /** The revision to roll back to. */
   To?: number;
+  /** The rollback also returns the revision's data. */
+  Data?: boolean;
 }
 
 export interface EditResult {
@@ -98,6 +124,9 @@ export interface EditResult {
   Places?: { Service: string; InSwarm?: boolean }[];
   Node?: string;
   FileChanges?: string[];
+  DataChanges?: DataChange[];
+  /** The home has the data of the rollback's revision. */
+  CanReturnData?: boolean;
   Plan?: PlanEntry[];
   /** Identifies the plan. */
   Digest?: string;
@@ -113,14 +142,14 @@ interface CallOptions {
   signal?: AbortSignal;
 }
 
-/** Runs an operation, and returns its result, also if that has an `Error`. */
+/** Runs an operation, and returns its result, also if that has an `Error`. One that covers all projects has no name. */
 export async function call<T>(engine: ApiClient, { Name, NodeID }: Target, action: string, body: object = {}, { onOutput, signal }: CallOptions = {}): Promise<T & { Error?: string }> {
   let result: (T & { Error?: string }) | undefined;
   const onLine = (line: { Output?: string; Result?: typeof result }) => {
     if (line.Output) onOutput?.(line.Output);
     result ??= line.Result;
   };
-  await engine.follow(`/panal/projects/${encodeURIComponent(Name)}/${action}`, { ...(NodeID && { NodeID }), ...body }, onLine, signal);
+  await engine.follow(`/panal/projects/${Name && `${encodeURIComponent(Name)}/`}${action}`, { ...(NodeID && { NodeID }), ...body }, onLine, signal);
   if (!result) throw new InterruptedError('the connection was lost');
   return result;
 }

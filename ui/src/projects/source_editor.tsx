@@ -12,7 +12,7 @@ import { shellQuote } from '../text/shell_quote';
 import { type Draft, defaultFileName, editOf, emptyDraft, filesOf, mentionedVariables, withFiles, withUploads } from './draft';
 import { Files, type Position } from './files';
 import { deploy, deployWithCredentials, isBusy } from './operations';
-import { Preview } from './plan';
+import { NoCheckpoint, Preview, noCheckpointFlag } from './plan';
 import { type Edit, type EditResult, InterruptedError, type Source, type SourceFile, type Target, call } from './project_api';
 
 const msg = defineMessages({
@@ -72,12 +72,13 @@ function usePreview(target: Target, edit: Edit, isEnabled: boolean): { preview: 
 
 const looksSecret = (name: string): boolean => /pass|secret|token|key/i.test(name);
 
-function commandOf({ Name }: Target, { Variables = {}, RemovedVariables = [], Swarm }: Edit, node: string, sendsCredentials: boolean): string {
+function commandOf({ Name }: Target, { Variables = {}, RemovedVariables = [], Swarm, NoCheckpoint: skipsCheckpoint }: Edit, node: string, sendsCredentials: boolean): string {
   const assignments = Object.entries(Variables).map(([name, value]) => `${name}=${looksSecret(name) ? '\u2026' : shellQuote(value)}`);
   const project = `-p ${Name ? shellQuote(Name) : '\u2026'}`;
   if (sendsCredentials) return [...assignments, `panal stack deploy --atomic --prune ${loginFlag} -c ${defaultFileName}`, shellQuote(Name)].join(' ');
   if (Swarm) return [...assignments, 'panal deploy --swarm', project].join(' ');
-  return ['panal deploy', project, ...(node ? [`--node ${shellQuote(node)}`] : []), ...assignments.map((text) => `--env ${text}`), ...RemovedVariables.map((name) => `--env-rm ${name}`)].join(' ');
+  const flags = [...(node ? [`--node ${shellQuote(node)}`] : []), ...(skipsCheckpoint ? [noCheckpointFlag] : [])];
+  return ['panal deploy', project, ...flags, ...assignments.map((text) => `--env ${text}`), ...RemovedVariables.map((name) => `--env-rm ${name}`)].join(' ');
 }
 
 function VariableFields({ source, draft, missing, change }: { source: Source; draft: Draft; missing: readonly string[]; change: (draft: Draft) => void }) {
@@ -127,10 +128,11 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
   latestDraft.current = draft;
   const [jump, setJump] = useState<Position>();
   const [wantsCredentials, setWantsCredentials] = useState(false);
+  const [skipsCheckpoint, setSkipsCheckpoint] = useState(false);
   const files = filesOf(source, draft);
   const canSendCredentials = isSwarm && files.length === 1;
   const sendsCredentials = wantsCredentials && canSendCredentials;
-  const edit = { ...editOf(source, draft), Swarm: isSwarm, New: isNew };
+  const edit = { ...editOf(source, draft), Swarm: isSwarm, New: isNew, ...(skipsCheckpoint && { NoCheckpoint: true }) };
   const hasContent = files.some(({ Text, Base64 }) => Base64 ?? Text?.trim());
   const isWorking = isBusy(target.Name);
   const { preview, isCurrent } = usePreview(target, edit, hasContent && target.Name !== '' && !isWorking);
@@ -143,7 +145,9 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
   };
   const start = async () => {
     // The preview changes as the user types, so each of its questions needs an answer of its own.
-    if (await (sendsCredentials ? deployWithCredentials : deploy)(cluster.engine, target, edit, { ...preview, Questions: [] })) onDeployed(draft);
+    const hasSucceeded = await (sendsCredentials ? deployWithCredentials : deploy)(cluster.engine, target, edit, { ...preview, Questions: [] });
+    setSkipsCheckpoint(false);
+    if (hasSucceeded) onDeployed(draft);
   };
   const status = !hasContent ? 'begin' : !target.Name ? 'needsName' : !isCurrent && !isWorking && 'checking';
   return (
@@ -163,6 +167,7 @@ export function SourceEditor({ target, source, isNew = false, isSwarm, onUpload,
         {hasContent && (
           <section class="foot">
             {canSendCredentials && <LoginCheckbox value={wantsCredentials} change={setWantsCredentials} />}
+            {!isSwarm && !isNew && <NoCheckpoint value={skipsCheckpoint} change={setSkipsCheckpoint} />}
             <span class="muted small">{msg('same')}</span>
             <Command line={commandOf(target, edit, isNew && target.NodeID ? cluster.nodeName(target.NodeID) : '', sendsCredentials)} />
             <p class="muted small">{msg('undone')}</p>

@@ -1,9 +1,10 @@
-// The Storage page: volumes, images and backups.
+// The Storage page: volumes, images, checkpoints and backups.
 import { FilterField, Page, type Tab, Tabs, tabsOf } from '../components/page';
 import type { Cluster } from '../state/cluster';
 import { useViewState } from '../state/view_state';
 import { defineMessages } from '../text/messages';
 import { Backups, useBackupStatus } from './backups';
+import { Checkpoints } from './checkpoints';
 import { ClusterVolumes } from './cluster_volumes';
 import { Images } from './images';
 import { Volumes } from './tables';
@@ -12,6 +13,7 @@ const msg = defineMessages({
   title: ['Storage', 'Datos'],
   volumes: ['Volumes', 'Volúmenes'],
   images: ['Images', 'Imágenes'],
+  checkpoints: ['Checkpoints', 'Puntos de control'],
   backups: ['Backups', 'Copias de seguridad'],
 });
 
@@ -22,6 +24,7 @@ export function storageTabs({ rights, info }: Cluster): Tab[] {
   return tabsOf(
     { key: 'volumes', label: msg('volumes'), show: () => <><ClusterVolumes isOptional={seesAll} />{seesAll && <Volumes />}</> },
     seesAll && { key: 'images', label: msg('images'), show: () => <Images /> },
+    rights.has('admin') && { key: 'checkpoints', label: msg('checkpoints'), show: () => <Checkpoints /> },
     rights.has('admin') && info.value?.swarm !== 'worker' && { key: 'backups', label: msg('backups'), show: () => <AllBackups /> },
   );
 }
