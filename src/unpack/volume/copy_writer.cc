@@ -3,14 +3,12 @@
 #include <fcntl.h>
 #include <fmt/core.h>
 #include <linux/fs.h>
-#include <linux/openat2.h>
 #include <sys/ioctl.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cstring>
 
-#include "base/in_root.h"
 #include "base/text.h"
 #include "unpack/volume/copy_record.h"
 
@@ -109,15 +107,8 @@ void CopyWriter::add_unsynced(const std::string& path) {
   if (unsynced_.size() <= kMaxSinglySyncedCount) unsynced_.push_back(path);
 }
 
-Result<> CopyWriter::sync() {
-  if (unsynced_.size() > kMaxSinglySyncedCount) return tree_.sync();
-  for (const std::string& path : unsynced_) {
-    const Fd file = open_resolved(tree_.root(), path.empty() ? "." : path, O_RDONLY | O_NONBLOCK | O_CLOEXEC,
-                                  RESOLVE_NO_SYMLINKS);
-    if (!file) return tree_.sync();  // The path may be too long.
-    if (::fsync(file.get()) != 0) return fail(sys_error(errno, "sync", path));
-  }
-  return {};
+Result<> CopyWriter::sync(SyncThreads& threads) {
+  return unsynced_.size() > kMaxSinglySyncedCount ? tree_.sync() : threads.sync(tree_.root(), unsynced_);
 }
 
 // The process ends with its parent, so a failure to print means nothing.

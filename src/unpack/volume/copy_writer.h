@@ -3,6 +3,7 @@
 #include "io/backup_host.h"
 #include "unpack/volume/confined_tree.h"
 #include "unpack/volume/sparse_file.h"
+#include "unpack/volume/sync_threads.h"
 
 namespace panal {
 
@@ -19,7 +20,7 @@ class CopyWriter {
   void skip(int64_t size_bytes) { report_progress(passed_bytes_ += size_bytes); }
   // Notes a regular file or a directory for sync().
   void add_unsynced(const std::string& path);
-  Result<> sync();
+  Result<> sync(SyncThreads& threads);
   void finish_progress() const;
 
  private:

@@ -36,6 +36,8 @@ constexpr size_t kMaxCopyRecordBytes = 384 << 20;
 // A record of this size takes no more digests, which leaves the rest for names.
 constexpr size_t kMaxRecordedDigestBytes = 128 << 20;
 
+bool is_updated_in_place(const FileEntry& entry) { return entry.is_regular() || entry.is_directory(); }
+
 class LocalCopier {
  public:
   LocalCopier(const LocalCopyJob& job, ConfinedTree& tree, const CopyRecord& earlier, std::string_view epoch)
@@ -46,10 +48,9 @@ class LocalCopier {
         has_valid_ctimes_(earlier.epoch == epoch),
         record_(epoch, earlier.key) {}
 
-  // Removes the record, unless that has been done.
-  Result<> begin_change(const std::string& path);
+  Result<> remove(const std::string& path);
   Result<> visit(FileEntry& entry, const struct stat& info, int dir, const std::string& name);
-  Result<> finish();
+  Result<> finish(SyncThreads& threads);
 
  private:
   struct FirstLink {
@@ -58,7 +59,8 @@ class LocalCopier {
   };
 
   Result<const CopiedFile*> advance_to(const std::string& path);
-  Result<> remove(const std::string& path);
+  Result<> begin_change();
+  Result<> begin_change_of_name(const std::string& path);
   Result<> link(const FirstLink& first, const std::string& path, const CopiedFile* earlier);
   Result<std::optional<std::string>> copy_entry(FileEntry& entry, int dir, const std::string& name,
                                                 const CopiedFile* earlier);
@@ -70,23 +72,28 @@ class LocalCopier {
   CopyWriter writer_;
   std::span<const CopiedFile> unvisited_;  // of the earlier run
   bool has_valid_ctimes_;
+  bool has_changed_ = false;
   CopyRecordWriter record_;
   std::map<std::pair<dev_t, ino_t>, FirstLink> first_links_;
   std::vector<FileEntry> directories_;
   std::set<std::string> changed_directories_;
 };
 
-Result<> LocalCopier::begin_change(const std::string& path) {
-  if (changed_directories_.empty()) {
-    TRYV(tree_.remove(kCopyRecordName));
-    if (job_.is_checkpoint && ::fsync(tree_.root()) != 0) return fail(sys_error(errno, "sync", job_.dir));
-  }
+Result<> LocalCopier::begin_change() {
+  if (std::exchange(has_changed_, true)) return {};
+  TRYV(tree_.remove(kCopyRecordName));
+  if (job_.is_checkpoint && ::fsync(tree_.root()) != 0) return fail(sys_error(errno, "sync", job_.dir));
+  return {};
+}
+
+Result<> LocalCopier::begin_change_of_name(const std::string& path) {
+  TRYV(begin_change());
   changed_directories_.insert(parent_dir(path));
   return {};
 }
 
 Result<> LocalCopier::remove(const std::string& path) {
-  TRYV(begin_change(path));
+  TRYV(begin_change_of_name(path));
   // These two errors mean that its directory has been removed or replaced.
   const Result<> removed = tree_.remove(path);
   if (!removed && removed.error().code != Code::kNotFound && removed.error().code != Code::kInvalid)
@@ -109,7 +116,7 @@ Result<const CopiedFile*> LocalCopier::advance_to(const std::string& path) {
 Result<> LocalCopier::link(const FirstLink& first, const std::string& path, const CopiedFile* earlier) {
   record_.add({.path = path, .first_link = first.path});
   if (earlier && earlier->first_link == first.path && !first.is_new) return {};
-  TRYV(begin_change(path));
+  TRYV(begin_change_of_name(path));
   return tree_.link(first.path, path);
 }
 
@@ -129,7 +136,7 @@ Result<> LocalCopier::prepare_source(const FileEntry& entry, int fd) const {
 Result<std::optional<std::string>> LocalCopier::copy_entry(FileEntry& entry, int dir, const std::string& name,
                                                            const CopiedFile* earlier) {
   TRYV(writer_.check_space(kFileOverheadBytes));
-  TRYV(begin_change(entry.path));
+  TRYV(earlier && is_updated_in_place(entry) ? begin_change() : begin_change_of_name(entry.path));
   const auto details = read_entry_details(entry, dir, name);
   if (!details && details.error().code != Code::kNotFound) return fail(details.error());
   std::string digests;
@@ -182,24 +189,25 @@ Result<> LocalCopier::visit(FileEntry& entry, const struct stat& info, int dir, 
   if (is_current || is_settled(entry)) file.ctime = entry.ctime;
   if (record_.size_bytes() < kMaxRecordedDigestBytes) file.digests = is_current ? earlier->digests : *digests;
   record_.add(file);
-  if (has_links) first_links_[identity] = {entry.path, !is_current && !(earlier && entry.is_regular())};
+  if (has_links)
+    first_links_[identity] = {entry.path, !is_current && !(earlier && is_updated_in_place(entry))};
   if (entry.is_directory())
     directories_.push_back({.path = entry.path, .atime = entry.atime, .mtime = entry.mtime});
   return {};
 }
 
-Result<> LocalCopier::finish() {
+Result<> LocalCopier::finish(SyncThreads& threads) {
   for (const CopiedFile& file : unvisited_) TRYV(remove(std::string(file.path)));
   writer_.finish_progress();
-  if (changed_directories_.empty()) return {};
+  if (!has_changed_) return {};
 
   for (const FileEntry& directory : directories_) {
     if (!changed_directories_.contains(directory.path)) continue;
     TRYV(tree_.set_times(directory));
     writer_.add_unsynced(directory.path);
   }
-  writer_.add_unsynced("");
-  if (job_.is_checkpoint) TRYV(writer_.sync());
+  writer_.add_unsynced(".");
+  if (job_.is_checkpoint) TRYV(writer_.sync(threads));
   // The record needs no sync, because it has a checksum.
   const std::string text = record_.finish();
   TRYV(writer_.check_space(std::ssize(text)));
@@ -208,7 +216,7 @@ Result<> LocalCopier::finish() {
 }
 
 // A container may replace a part of either path at any moment. Returns the source's device.
-Result<dev_t> enter_local_copy_sandbox(const LocalCopyJob& job) {
+Result<dev_t> enter_local_copy_sandbox(const LocalCopyJob& job, SyncThreads& threads) {
   if (!job.is_checkpoint) TRYV(make_dirs(job.dir));
   const Fd source = open_resolved(AT_FDCWD, job.source, O_PATH | O_CLOEXEC, RESOLVE_NO_SYMLINKS);
   if (!source) return fail(sys_error(errno, "open", job.source));
@@ -217,7 +225,7 @@ Result<dev_t> enter_local_copy_sandbox(const LocalCopyJob& job) {
   if (!copy) return fail(sys_error(errno, "open", job.dir));
   const std::string mount_point = "/source/" + kCopiedName;
   TRYV(enter_sandbox({.binds = {{job.source, mount_point, true}, {job.dir, "/copy", false}}},
-                     XattrAccess::kTrusted));
+                     XattrAccess::kTrusted, [&threads] { threads.start(); }));
 
   struct stat wanted{}, mounted{};
   const auto is_mounted = [&](const Fd& file, const std::string& path) {
@@ -253,7 +261,8 @@ Result<> update_local_copy(const std::string& job_json) {
   TRY(const auto job, decode_json<LocalCopyJob>(job_json));
   // After a power cut, a source may have lost data and kept its ctime.
   TRY(const std::string boot_id, read_file("/proc/sys/kernel/random/boot_id"));
-  TRY(const dev_t device, enter_local_copy_sandbox(job));
+  SyncThreads threads;
+  TRY(const dev_t device, enter_local_copy_sandbox(job, threads));
   TRYV(end_with_parent());
   TRY(const ConfinedTree source, ConfinedTree::open("/source"));
   TRY(ConfinedTree copy, ConfinedTree::open("/copy"));
@@ -267,15 +276,12 @@ Result<> update_local_copy(const std::string& job_json) {
   const CopyRecord earlier =
       CopyRecord::parse(text).value_or(CopyRecord{.epoch = {}, .key = new_key, .files = {}});
   LocalCopier copier(job, copy, earlier, epoch);
-  if (earlier.files.empty()) {
-    TRYV(copier.begin_change(kCopiedName));
-    TRYV(copy.remove(kCopiedName));
-  }
+  if (earlier.files.empty()) TRYV(copier.remove(kCopiedName));
 
   ScanOptions options{.includes_sockets = job.is_checkpoint, .skips_other_devices = job.is_checkpoint};
   for (const std::string& path : job.excluded) options.excluded.insert(kCopiedName + "/" + path);
   TRYV(scan_entry(source.root(), kCopiedName, options, std::bind_front(&LocalCopier::visit, &copier)));
-  return copier.finish();
+  return copier.finish(threads);
 }
 
 }  // namespace panal
