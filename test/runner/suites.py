@@ -83,7 +83,8 @@ class Suites:
     def simulators(suite: str, command: str, build: Job, first: int,
                    cluster: int, deployments: int, volumes: int, backups: int, others: int) -> list[Job]:
         totals = {"cluster": cluster, "deployments": deployments, "projects": deployments, "volumes": volumes,
-                  "engine": others, "git": others, "lifetimes": others, "membership": others, "paths": others, "backups": backups}
+                  "engine": others, "git": others, "lifetimes": others, "membership": others, "paths": others,
+                  "upgrades": others, "backups": backups}
         return [Job(suite, name + suffix, f"{command} {'' if name == 'cluster' else '--' + name} {seeds}", (build,))
                 for name, total in totals.items() for suffix, seeds in seed_ranges(first, max(1, total), 500)]
 

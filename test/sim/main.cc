@@ -25,6 +25,7 @@
 #include "sim/paths/scenario.h"
 #include "sim/projects/scenario.h"
 #include "sim/scenario.h"
+#include "sim/upgrades/scenario.h"
 #include "sim/volumes/scenario.h"
 
 namespace {
@@ -33,7 +34,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
     "usage: sim [--backups | --deployments | --engine | --git | --lifetimes | --membership | --paths | "
-    "--projects | --volumes] "
+    "--projects | --upgrades | --volumes] "
     "[--seed N] "
     "[--seeds COUNT] "
     "[--minutes M] "
@@ -51,6 +52,7 @@ enum class Simulator {
   kMembership,
   kPaths,
   kProjects,
+  kUpgrades,
   kVolumes
 };
 
@@ -107,6 +109,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.simulator = Simulator::kPaths;
     } else if (arg == "--projects") {
       options.simulator = Simulator::kProjects;
+    } else if (arg == "--upgrades") {
+      options.simulator = Simulator::kUpgrades;
     } else if (arg == "--volumes") {
       options.simulator = Simulator::kVolumes;
     } else if (arg == "--keep-going") {
@@ -157,6 +161,7 @@ std::string run_seed(const Options& options, uint64_t seed) {
   if (options.simulator == Simulator::kGit) return panal::git_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kLifetimes) return panal::lifetime_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
+  if (options.simulator == Simulator::kUpgrades) return panal::upgrade_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;
   const panal::sim::RunOptions run_options{.verbose = options.verbose,
                                            .print_stats = options.print_stats,

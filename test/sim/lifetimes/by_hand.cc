@@ -75,7 +75,8 @@ void remove_project_volumes(World& world) {
 void prune_system(World& world) {
   MemoryEngine& engine = world.engine;
   for (const SimContainer& container : std::list(engine.containers))
-    if (!container.runs()) CHECK(engine.remove(Resource::kContainer, container.id));
+    if (!container.runs() && !container.is_restarting)
+      CHECK(engine.remove(Resource::kContainer, container.id));
   (void)engine.remove(Resource::kNetwork, kProjectName + "_default");  // It stays if it is used.
   std::vector<std::string> ids;
   ids.reserve(engine.images.size());

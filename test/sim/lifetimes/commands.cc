@@ -35,8 +35,7 @@ Outcome Commands::run(const DeployCommand& command) {
   const Outcome outcome = send(world_, leader_, command);
   const bool was_disturbed = may_be_disturbed && !std::exchange(world_.engine.during_build, nullptr);
   const Facts after = Facts::observe(world_, command.project);
-  constexpr std::array kEndings = {"refused", "unchanged", "succeeded", "undone", "returned", "failed"};
-  const std::string ending = kEndings.at(static_cast<size_t>(outcome.ending));
+  const std::string ending(name_of(outcome.ending));
   world_.note("  " + ending);
   world_.count((command.target ? "rollback: " : "deployment: ") + ending);
 

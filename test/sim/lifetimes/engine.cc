@@ -291,7 +291,7 @@ Result<> MemoryEngine::rejoin(const std::string& id, const std::string&, const s
 }
 
 void MemoryEngine::stop_container(SimContainer& container) {
-  container.is_stopped |= container.runs();
+  container.is_stopped |= std::exchange(container.is_restarting, false) || container.runs();
   workloads.end(container);
 }
 
@@ -309,6 +309,10 @@ Result<> MemoryEngine::stop(const compose::Project&, const std::vector<project::
 Result<> MemoryEngine::start_container(SimContainer& container) {
   if (container.runs()) return {};
   TRYV(host_.step());
+  return container.runs() ? Result<>{} : launch(container);
+}
+
+Result<> MemoryEngine::launch(SimContainer& container) {
   if (disk_.exists(kDataRoot + "/project-state/" + container.project + "/exchange.json"))
     return fail(Code::kConflict, "the data of the project " + container.project + " is being exchanged");
   const SimContainer* owner = find_container(container.owner_id());
@@ -319,15 +323,28 @@ Result<> MemoryEngine::start_container(SimContainer& container) {
   for (const std::string& port : list_host_ports(container))
     for (const SimContainer& other : containers)
       if (passes_filter(other, "publish", port)) return fail(Code::kConflict, "port is already allocated");
-  return workloads.start(container, owner ? owner->pid : 0);
+  TRYV(workloads.start(container, owner ? owner->pid : 0));
+  after_start(container);
+  return {};
 }
 
+// A service without hooks and dependencies is not in `lifecycle`.
 Result<> MemoryEngine::start(const compose::Project& lifecycle, const std::vector<std::string>& services) {
-  for (const bool has_owner : {false, true})
-    for (SimContainer& container : containers)
-      if (container.project == lifecycle.name && std::ranges::count(services, container.service) > 0 &&
-          container.owner_id().empty() != has_owner)
-        TRYV(start_container(container));
+  const std::vector<std::string> order = compose::dependency_order(lifecycle.section("services"));
+  std::vector<SimContainer*> selected;
+  for (SimContainer& container : containers)
+    if (container.project == lifecycle.name && std::ranges::count(services, container.service) > 0)
+      selected.push_back(&container);
+  std::ranges::stable_sort(selected, {}, [&order](const SimContainer* container) {
+    const auto place = std::ranges::find(order, container->service);
+    return std::pair(!container->owner_id().empty(), place == order.end() ? -1 : place - order.begin());
+  });
+  for (SimContainer* container : selected) {
+    if (const YamlNode* service = lifecycle.find_service(container->service))
+      for (const compose::Dependency& dependency : compose::dependencies_of(*service))
+        if (std::ranges::count(services, dependency.service) > 0) TRYV(await_dependency(dependency));
+    TRYV(start_container(*container));
+  }
   return {};
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 #include <list>
 
+#include "compose/dependencies.h"
 #include "sim/lifetimes/workloads.h"
 
 namespace panal::lifetime_sim {
@@ -47,6 +48,8 @@ class MemoryEngine final : public project::Engine {
   void publish(const std::string& reference, SimImage image);
   Result<> pull(const std::string& reference);
   Result<> start_container(SimContainer& container);
+  // Starts it as the daemon does by itself, which is no step of the client.
+  Result<> launch(SimContainer& container);
   void stop_container(SimContainer& container);
   void remove_volume(const std::string& name);
   bool is_image_used(const std::string& id) const;
@@ -58,6 +61,9 @@ class MemoryEngine final : public project::Engine {
   std::map<std::string, Json> networks, volumes;
   std::set<std::string> revision_images;  // The leader keeps them from every prune.
   std::function<void()> during_build;
+  // These two let containers do more than `workloads` has them do.
+  std::function<void(SimContainer&)> after_start = [](SimContainer&) {};
+  std::function<Result<>(const compose::Dependency&)> await_dependency = [](auto&) { return Result<>{}; };
 
  private:
   std::string make_id();

@@ -7,7 +7,12 @@
 
 namespace panal::lifetime_sim {
 
-static std::vector<std::string> list_services(const HomeRelease& release, const HomeRelease& except = {}) {
+std::string_view name_of(Ending ending) {
+  constexpr std::array kNames = {"refused", "unchanged", "succeeded", "undone", "returned", "failed"};
+  return kNames.at(static_cast<size_t>(ending));
+}
+
+std::vector<std::string> list_services(const HomeRelease& release, const HomeRelease& except) {
   std::vector<std::string> names;
   for (const HomeService& service : release.services)
     if (!except.find(service.name)) names.push_back(service.name);
@@ -23,6 +28,7 @@ void Leader::describe(project::PrepareRequest& request) const {
 
 void Leader::begin(const std::string& project) {
   project_ = project;
+  failed_service_.clear();
   has_killed_ = false;
   ++deployment_;
   if (project != kProjectName) revisions_.clear();
@@ -47,23 +53,35 @@ void Leader::record(const HomeRelease& release) {
 
 Result<> Leader::order(HomeAction action, const HomeRelease& release, std::vector<std::string> services,
                        std::vector<std::string> obsolete, std::vector<std::string> resumed) {
+  project::Order order{{.project = project_,
+                        .deployment = std::to_string(deployment_),
+                        .action = action,
+                        .release = release,
+                        .services = std::move(services),
+                        .obsolete = std::move(obsolete),
+                        .resumed = std::move(resumed),
+                        .failed_service = failed_service_}};
+  for (const HomeService& service : release.services)
+    if (service.must_complete && action >= HomeAction::kRestore) order.withheld.push_back(service.name);
+  return carry_out(order);
+}
+
+Result<> Leader::attempt(project::Order order) {
+  for (const SimContainer& container : world_.engine.containers)
+    if (container.is_stopped || container.started == WallTime()) order.stopped.push_back(container.id);
+  data_ = {};
+  return project::carry_out_order(world_.machine(), order, data_);
+}
+
+Result<> Leader::carry_out(const project::Order& order) {
   for (Host& host = world_.host;;) {
-    project::Order order{{.project = project_,
-                          .deployment = std::to_string(deployment_),
-                          .action = action,
-                          .release = release,
-                          .services = services,
-                          .obsolete = obsolete,
-                          .resumed = resumed}};
-    for (const SimContainer& container : world_.engine.containers)
-      if (container.is_stopped || container.started == WallTime()) order.stopped.push_back(container.id);
     const int calls = world_.random.between(0, 24);
     if (world_.random.chance(0.25)) host.calls_left = calls;
-    DataOutcome data;
-    const Result<> result = project::carry_out_order(world_.machine(), order, data);
+    const Result<> result = attempt(order);
     host.calls_left.reset();
     const bool was_killed = std::exchange(host.is_killed, false);
-    world_.note(fmt::format("  order {} {}, obsolete {}: {}", name_of(action), services, obsolete,
+    world_.note(fmt::format("  order {} {}, obsolete {}: {}", name_of(order.action), order.services,
+                            order.obsolete,
                             was_killed ? fmt::format("killed after {} calls", calls)
                             : result   ? "done"
                                        : result.error().message));
@@ -96,6 +114,7 @@ void Leader::deploy(const std::string& project, Outcome& outcome) {
     if (!obsolete.empty()) result = order(HomeAction::kPrune, release, {}, obsolete);
     outcome.ending = result ? Ending::kSucceeded : Ending::kFailed;
   } else {
+    if (!result) outcome.error = result.error();
     undo(base, were_running, outcome);
   }
   if (!result) outcome.error = result.error();
@@ -105,15 +124,21 @@ void Leader::deploy(const std::string& project, Outcome& outcome) {
 void Leader::undo(const HomeRelease& base, const std::set<std::string>& were_running, Outcome& outcome) {
   const HomeRelease newer = current();
   const std::vector<std::string> failed = list_down(newer);
+  if (!outcome.error && !failed.empty()) failed_service_ = failed.front();
   record(base);
   Result<> result = order(HomeAction::kRestore, base, list_services(base), list_services(newer, base));
   outcome.ending = Ending::kUndone;
+  outcome.data = data_;
+  // The home has decided about the services of a checkpoint.
+  std::set<std::string> settled(failed.begin(), failed.end());
+  for (const auto* names : {&data_.with_data, &data_.without_data, &data_.staying})
+    settled.insert(names->begin(), names->end());
   std::vector<std::string> resumed;
   for (const std::string& name : list_services(base)) {
     if (!were_running.contains(name)) continue;
     resumed.push_back(name);
     const SimContainer* found = world_.engine.find_service(project_, name);
-    if (found && found->has_crashed && newer.find(name) && std::ranges::count(failed, name) == 0)
+    if (found && found->has_crashed && newer.find(name) && !settled.contains(name))
       outcome.returned.push_back(name);
   }
   if (!outcome.returned.empty()) {

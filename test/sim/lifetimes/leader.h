@@ -18,23 +18,29 @@ enum class Ending {
   kFailed,    // A rollback or an undo has.
 };
 
+std::string_view name_of(Ending ending);
+
 struct Outcome {
   Ending ending = Ending::kRefused;
   project::Preparation plan = {};
   std::optional<Error> error = {}, undo_error = {};
   std::vector<std::string> returned = {};  // services
+  DataOutcome data = {};
   bool was_killed = false;
 };
+
+std::vector<std::string> list_services(const HomeRelease& release, const HomeRelease& except = {});
 
 class Leader {
  public:
   explicit Leader(World& world) : world_(world), kept_count_(world.random.chance(0.5) ? 10 : 3) {}
+  virtual ~Leader() = default;
 
   // Adds what a request gets from the swarm.
   void describe(project::PrepareRequest& request) const;
   // These two carry out `outcome.plan`.
   void deploy(const std::string& project, Outcome& outcome);
-  void roll_back(Outcome& outcome);
+  virtual void roll_back(Outcome& outcome);
   // Ends the restore of a backup, which has no preparation.
   Result<> restore(const HomeRelease& release);
   Result<> remove();
@@ -42,21 +48,28 @@ class Leader {
   const std::deque<HomeRelease>& revisions() const { return revisions_; }
   HomeRelease current() const { return revisions_.empty() ? HomeRelease() : revisions_.back(); }
   bool is_deployed() const { return !current().content.empty(); }
+  virtual std::vector<std::string> list_down(const HomeRelease& release) const;
+
+ protected:
+  Result<> order(HomeAction action, const HomeRelease& release, std::vector<std::string> services,
+                 std::vector<std::string> obsolete, std::vector<std::string> resumed = {});
+  // Runs the client once.
+  Result<> attempt(project::Order order);
+
+  World& world_;
 
  private:
   void begin(const std::string& project);
   void end(Outcome& outcome);
   void record(const HomeRelease& release);
-  Result<> order(HomeAction action, const HomeRelease& release, std::vector<std::string> services,
-                 std::vector<std::string> obsolete, std::vector<std::string> resumed = {});
-  std::vector<std::string> list_down(const HomeRelease& release) const;
+  virtual Result<> carry_out(const project::Order& order);
   void undo(const HomeRelease& base, const std::set<std::string>& were_running, Outcome& outcome);
 
-  World& world_;
   const size_t kept_count_;  // A shorter history lets revisions expire within a short life.
   std::deque<HomeRelease> revisions_;
   std::vector<std::string> containers_;  // with which the last deployment has ended
-  std::string project_;
+  std::string project_, failed_service_;
+  DataOutcome data_;  // of the last order
   int deployment_ = 0;
   bool has_killed_ = false;
 };

@@ -15,6 +15,10 @@ std::string run_seed(uint64_t seed, bool verbose) {
   person.deploy();
   for (int steps = world.random.between(8, 18); steps > 0 && world.violation.empty(); --steps)
     if (!person.step()) break;
+  return end_run(world, verbose);
+}
+
+std::string end_run(const World& world, bool verbose) {
   if (verbose || !world.violation.empty())
     for (const std::string& line : world.trace) fmt::print("{}\n", line);
   for (const std::string& situation : world.situations) ++g_situation_counts[situation];

@@ -24,8 +24,12 @@
 
 namespace panal::lifetime_sim {
 
+struct World;
+
 // Returns the first violation, or an empty string. A failed run prints its trace.
 std::string run_seed(uint64_t seed, bool verbose);
+// Prints the trace if that is due, counts the situations, and returns the violation.
+std::string end_run(const World& world, bool verbose);
 // Prints how many seeds have drawn each situation, ending and kind of consequence.
 void print_situation_counts();
 

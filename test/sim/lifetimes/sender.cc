@@ -108,6 +108,8 @@ static void note_plan(World& world, const Outcome& outcome) {
     world.note(line);
   }
   for (const std::string& line : outcome.plan.file_changes) world.note("  " + line);
+  for (const project::DataChange& change : outcome.plan.data_changes)
+    world.note(fmt::format("  {} {} {}", name_of(change.action), change.source, change.detail));
   for (const std::string& line : outcome.plan.warnings) world.note("  warning: " + line);
   for (const project::Consequence& consequence : outcome.plan.consequences) {
     world.note(fmt::format("  {}: {}", name_of(consequence.kind), consequence.text));

@@ -30,9 +30,10 @@ Json SimContainer::inspect() const {
   out["HostConfig"] = host_config;
   out["Mounts"] = std::move(shown);
   out["State"] = JsonObject{{"Status", runs()                  ? "running"
+                                       : is_restarting         ? "restarting"
                                        : started == WallTime() ? "created"
                                                                : "exited"},
-                            {"Running", runs()},
+                            {"Running", runs() || is_restarting},
                             {"Pid", pid},
                             {"ExitCode", has_crashed ? 1 : 0},
                             {"StartedAt", rfc3339_nano(started)}};
@@ -90,7 +91,7 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
   run.has_crashed = image.is_broken || parse_int(read(kFormatFile)).value_or(0) > image.format;
   starts.push_back(last_runs[container.service] = run);
 
-  container.is_stopped = false;
+  container.is_stopped = container.is_restarting = false;
   container.has_crashed = run.has_crashed;
   if (container.has_crashed) {
     end(container);
@@ -105,6 +106,7 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
 void Workloads::end(SimContainer& container) {
   disk_.views.erase("/proc/" + std::to_string(container.pid) + "/root");
   container.pid = 0;
+  container.conduct.has_connections = false;
   container.held.clear();
 }
 

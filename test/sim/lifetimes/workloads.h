@@ -32,9 +32,10 @@ struct SimContainer {
   WallTime created = {}, started = {};
   int pid = 0;  // 0: it does not run
   bool has_crashed = false, is_stopped = false;
-  InodesByPath held = {};  // by its mounts
-  Texts read = {};         // the files that it has read, by their paths in the container
-  int owner_pid = 0;       // of the container whose network it has joined
+  bool is_restarting = false;  // It waits for its restart policy.
+  InodesByPath held = {};      // by its mounts
+  Texts read = {};             // the files that it has read, by their paths in the container
+  int owner_pid = 0;           // of the container whose network it has joined
   WallTime paused_until = {};
   project::Conduct conduct = {.may_have_served = false};
 

@@ -1,0 +1,66 @@
+// Judges the data by the files on the disk and by what the containers have written:
+//
+// - Each acknowledged row is in the live data, unless a person's rollback with data has set it aside.
+// - What was set aside stays as it is, until it returns or a person removes it.
+// - No container starts on a torn copy, or on a mixture of stores that were copied together.
+// - No data moves while a container that mounts it runs, and what a label excludes is never touched.
+// - A store has at most two checkpoints, and none after their lifetime. The list has all other copies.
+#pragma once
+#include "project/state/data_sets.h"
+#include "sim/upgrades/programs.h"
+
+namespace panal::upgrade_sim {
+
+inline bool has_unfinished_exchange(const World& world) {
+  return world.disk.exists(lifetime_sim::kStateDirectory + "/exchange.json");
+}
+
+class DataChecker {
+ public:
+  DataChecker(World& world, const Layout& layout, Programs& programs);
+
+  // Must run between any two steps.
+  void read_transfers();
+  enum class Rewind { kForbidden, kRequested };
+  void begin_command(Rewind rewind);
+  void end_command();
+  // Precedes the removal of a set.
+  void note_removal(const project::DataSet& set);
+  // These two follow an expiry that no fault has disturbed.
+  void check_leaks();
+  void check_expiry();
+
+  using StoredRows = std::set<std::pair<std::string, size_t>>;  // each with a store
+  // Returns the acknowledged rows below a number that are not live.
+  StoredRows list_missing_rows(size_t end) const;
+  // The stores that the current command has copied or set aside.
+  const std::set<std::string>& taken_stores() const { return batches_.back(); }
+
+ private:
+  using Rows = std::set<size_t>;
+  struct Departure {
+    std::string store;
+    size_t batch;
+  };
+
+  std::string find_store(const std::string& path) const;
+  std::vector<InodePtr> find_files(const std::string& store) const;
+  Rows read_rows(const std::string& store) const;
+  void check_start(const SimContainer& container);
+  void check_mixture(const std::string& store, const Departure& departure);
+  void check_acknowledged_rows();
+  void check_copies();
+
+  World& world_;
+  const Layout& layout_;
+  const Programs& programs_;
+  std::vector<std::set<std::string>> batches_{1};  // the stores that each command has taken
+  std::map<InodePtr, Departure> departures_;   // of the files that have not been live since a command's end
+  std::set<InodePtr> copies_;                  // those of them that were copied
+  std::map<InodePtr, std::string> set_aside_;  // the others, with their content
+  StoredRows absent_;                          // the rows that the stores have lacked after a command
+  Rows split_;                                 // those that only some of their stores have had then
+  Rewind rewind_ = Rewind::kForbidden;
+};
+
+}  // namespace panal::upgrade_sim
