@@ -4,13 +4,20 @@
 
 #include "agent/fact_source.h"
 #include "agent/facts/container_facts.h"
+#include "base/json_path.h"
+#include "base/log.h"
 #include "container/lifecycle/health.h"
+#include "daemon/checkpoint_routes.h"
 #include "daemon/client_job.h"
 #include "node/swarm_node.h"
 #include "sys/loop/async_fd.h"
 #include "sys/process/unpack_process.h"
 
 namespace panal {
+
+static constexpr Duration kFirstExpiryDelay = 5min, kExpiryInterval = 6h, kExpiryTimeout = 2h;
+static constexpr Duration kPortRefreshInterval = 2s;
+static constexpr size_t kMaxActivityBytes = 500;
 
 ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, Api& api, HttpServer& server,
                                  FactSource& facts, const std::string& program_dir)
@@ -25,11 +32,33 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
                std::bind_front(&ProjectServices::carry_out, this),
                std::bind_front(&ProjectServices::observe, this)}),
       jobs_(loop, api, client_path_, options.exec_root + "/jobs"),
-      last_runs_(loop, deps_.containers, options.data_root) {
+      last_runs_(loop, deps_.containers, options.data_root),
+      watch_(loop, deps_.containers) {
   for (const std::string mode : {"prepare", "upload", "operate"}) {
     const auto handler = [this, mode](ApiDeps&, Call& call) { return handle_home_job(mode, call); };
     api.route("POST", "/panal/projects/" + mode, Access::kAdmin, handler);
     api.route("POST", "/panal/nodes/{}/projects/" + mode, Access::kAdmin, handler, RouteScope::kSwarmNodes);
+  }
+  add_checkpoint_routes(api, watch_, [this] { return server_.list_busy_projects(); });
+  api.route("GET", "/panal/projects/{}/first-starts/{}", Access::kAdmin, [this](ApiDeps&, Call& call) {
+    return call.reply_json(200, JsonObject{{"FirstStart", server_.is_first_start(call.arg(0), call.arg(1))}});
+  });
+  scope_.spawn(expire_checkpoints());
+}
+
+Task<void> ProjectServices::expire_checkpoints() {
+  const auto has_checkpoints = [dir = options_.data_root + "/project-state/"] {
+    return std::ranges::any_of(list_dir_or_empty(dir),
+                               [&dir](const std::string& name) { return exists(dir + name + "/data.json"); });
+  };
+  for (Duration delay = kFirstExpiryDelay; co_await sleep_unless_cancelled(loop_, delay, stop_);
+       delay = kExpiryInterval) {
+    if (!co_await blocking(loop_, has_checkpoints)) continue;
+    const Result<std::string> response = co_await run_timed_client("expire", "", kExpiryTimeout, stop_);
+    const std::string error =
+        response ? string_at(parse_json(*response).value_or(nullptr), {"Error"}) : response.error().message;
+    if (!error.empty() && !stop_.is_cancelled())
+      log::warn("failed to remove expired checkpoints", {{"error", error}});
   }
 }
 
@@ -100,14 +129,31 @@ Task<stacks::HomeResult> ProjectServices::carry_out(stacks::HomeOrder order,
       stopped.push_back(container.facts.id);
   JsonObject request = to_json(order).get_object();
   request["Stopped"] = to_json(stopped);
-  const auto response = co_await run_client("converge", single_chunk_source(dump(request)), nullptr, *cancel);
+  std::string line;
+  const Sink report = [&](std::string_view data) -> Task<Result<>> {
+    for (const char c : data)
+      if (c == '\n')
+        server_.report_activity(order.project, to_utf8(std::exchange(line, {})));
+      else if (line.size() < kMaxActivityBytes)
+        line += c;
+    co_return Result<>{};
+  };
+  const auto response = co_await run_client("converge", single_chunk_source(dump(request)), report, *cancel);
   const auto result = response ? decode_json<stacks::HomeResult>(*response) : fail(response.error());
   co_await facts_.refresh();
   co_return result ? *result : stacks::HomeResult{result.error().message};
 }
 
+static bool has_closed_port(const stacks::HomeContainer& container) {
+  const ContainerFacts& facts = container.facts;
+  if (!facts.listeners) return false;
+  return !std::ranges::includes(facts.listeners->reachable, facts.published_ports) ||
+         !std::ranges::includes(facts.listeners->reachable, facts.routed_ports);
+}
+
 // The facts may lag, and lack a container that has never started, so the record decides whether it is up.
-std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& project) const {
+std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& project) {
+  watch_.attend(project);
   static const std::vector<ContainerFacts> kNone;
   const std::vector<ContainerFacts>& known = facts_.current() ? facts_.current()->containers : kNone;
   std::vector<stacks::HomeContainer> containers;
@@ -132,6 +178,17 @@ std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& p
     container.has_health_check = has_health_check(record);
     container.uptime = container.is_up ? (loop_.wall_now() - record.state.started_at).count() : 0;
     container.restarts = static_cast<uint64_t>(record.restart_count);
+    if (const auto& probes = record.state.health_log; !probes.empty())
+      container.probe_age = std::max<Duration>(loop_.wall_now() - probes.back().start, 0s).count();
+    if (const ActivityMeter* meter = watch_.find_meter(record)) {
+      container.idle_time = meter->idle_time().count();
+      container.is_busy = meter->is_busy();
+    }
+  }
+  // By itself, the observer looks at a port that has long been closed only once a minute.
+  if (std::ranges::any_of(containers, has_closed_port) && loop_.now() >= next_refresh_) {
+    next_refresh_ = loop_.now() + kPortRefreshInterval;
+    scope_.spawn(facts_.refresh());
   }
   return containers;
 }

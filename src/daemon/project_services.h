@@ -5,6 +5,7 @@
 #include "daemon/config/options.h"
 #include "daemon/last_runs.h"
 #include "daemon/project_jobs.h"
+#include "daemon/project_watch.h"
 #include "node/home_server.h"
 #include "sys/http/server.h"
 
@@ -24,6 +25,8 @@ class ProjectServices {
   void stop() {
     server_.stop();
     jobs_.stop();
+    watch_.stop();
+    stop_.cancel();
   }
   Task<Result<std::string>> run_timed_client(std::string mode, std::string request, Duration timeout,
                                              CancelToken& cancel);
@@ -34,7 +37,8 @@ class ProjectServices {
   Task<Result<std::string>> run_client(std::string mode, Source input, Sink output, CancelToken& cancel);
   Task<Result<>> handle_home_job(std::string mode, Call& call);
   Task<stacks::HomeResult> carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel);
-  std::vector<stacks::HomeContainer> observe(const std::string& project) const;
+  std::vector<stacks::HomeContainer> observe(const std::string& project);
+  Task<void> expire_checkpoints();
   Result<> check_permitted(bool is_own_request) const;
 
   AsioLoop& loop_;
@@ -44,9 +48,13 @@ class ProjectServices {
   FactSource& facts_;
   const std::string client_path_;
   bool is_listening_ = false;
+  MonoTime next_refresh_;
   HomeServer server_;
   ProjectJobs jobs_;
   LastRuns last_runs_;
+  ProjectWatch watch_;
+  CancelToken stop_;
+  Scope scope_;
 };
 
 }  // namespace panal

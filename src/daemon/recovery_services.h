@@ -32,6 +32,7 @@ class RecoveryServices {
   ApiDeps& deps_;
   LinuxBackupHost host_;
   LinuxTreeMover mover_;
+  SuspensionLocks suspension_locks_;
   const ResticHost restic_;
   const BackupEngine engine_;
   ObjectStore objects_;

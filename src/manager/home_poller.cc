@@ -9,8 +9,8 @@ static constexpr Duration kUnusedPollTimeout = 3s;
 
 Task<Result<stacks::HomeResponse>> call_home(Transport& transport, std::string address,
                                              const stacks::HomeRequest& request) {
-  const stacks::HomeRequest brief{request.project, request.node_id, request.run, request.swarm_id,
-                                  request.index};
+  const stacks::HomeRequest brief{request.project, request.node_id, request.run,         request.swarm_id,
+                                  request.index,   std::nullopt,    request.first_starts};
   Result<stacks::HomeResponse> response = stacks::HomeResponse();
   for (const stacks::HomeRequest* sent : {&brief, &request}) {
     // An order may have a few megabytes.

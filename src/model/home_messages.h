@@ -42,6 +42,7 @@ struct HomeContainer {
   uint64_t restarts = 0;                  // by its restart policy
   std::optional<int64_t> idle_time = {};  // since its last write to a disk, in nanoseconds; unset: unknown
   bool is_busy = false;                   // It has recently used much CPU time, or read from a disk.
+  int64_t probe_age = 0;                  // since the start of its last finished health check, in nanoseconds
 };
 
 struct HomeResponse {
@@ -88,6 +89,7 @@ void fields(A& a, HomeContainer& container) {
   a.opt("Restarts", container.restarts);
   if (A::kReading || container.idle_time) a("IdleTime", container.idle_time);
   a.opt("Busy", container.is_busy);
+  a.opt("ProbeAge", container.probe_age);
 }
 template <class A>
 void fields(A& a, HomeResponse& response) {

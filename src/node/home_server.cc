@@ -1,8 +1,10 @@
 #include "node/home_server.h"
 
+#include <algorithm>
+
 namespace panal {
 
-static constexpr Duration kHomeResponseDelay = 200ms;
+static constexpr Duration kHomeResponseDelay = 200ms, kActivityLifetime = 1min;
 static constexpr Duration kStaleLeaderTime = 1min, kRepeatedOrderTime = 10s;
 // An order outlasts the loss of the quorum, because its end leaves the project in a better state than its
 // middle.
@@ -15,6 +17,27 @@ HomeServer::HomeServer(Deps deps) : deps_(std::move(deps)) {
 void HomeServer::stop() {
   is_stopped_ = true;
   for (const auto& [project, run] : runs_) run->cancel->cancel();
+}
+
+void HomeServer::report_activity(const std::string& project, std::string text) {
+  const auto found = runs_.find(project);
+  if (found == runs_.end()) return;
+  found->second->activity = std::move(text);
+  found->second->activity_reported = deps_.loop.now();
+}
+
+// A leader whose deployment has ended sends no further request.
+bool HomeServer::is_first_start(const std::string& project, const std::string& service) const {
+  const auto found = runs_.find(project);
+  return found != runs_.end() && deps_.loop.now() - found->second->last_request < kStaleLeaderTime &&
+         std::ranges::count(found->second->first_starts, service) > 0;
+}
+
+std::set<std::string> HomeServer::list_busy_projects() const {
+  std::set<std::string> projects;
+  for (const auto& [project, run] : runs_)
+    if (!run->result) projects.insert(project);
+  return projects;
 }
 
 // A restored swarm starts again with lower indexes, and keeps repeating its order. A former leader that wakes
@@ -64,6 +87,7 @@ Task<Result<std::string>> HomeServer::on_request(Peer peer, std::string text) {
   if (request.node_id != deps_.node_id()) co_return fail(Code::kUnavailable, "another node has its address");
   CO_TRYV(deps_.check_permitted(peer));
   const std::string project = request.project, name = request.run;
+  std::vector<std::string> first_starts = std::move(request.first_starts);
   const auto find_run = [&]() -> std::shared_ptr<Run> {
     const auto found = runs_.find(project);
     return found != runs_.end() && found->second->name == name ? found->second : nullptr;
@@ -73,8 +97,11 @@ Task<Result<std::string>> HomeServer::on_request(Peer peer, std::string text) {
   stacks::HomeResponse response;
   if (const std::shared_ptr<Run> run = find_run()) {
     run->last_request = deps_.loop.now();
+    run->first_starts = std::move(first_starts);
     if (!run->result) (void)co_await run->ended.wait(deps_.loop, kHomeResponseDelay);
     response = {.has_order = true, .result = run->result};
+    if (!run->result && deps_.loop.now() - run->activity_reported < kActivityLifetime)
+      response.activity = run->activity;
   }
   if (is_stopped_) co_return fail(Code::kUnavailable, "the daemon is stopping");
   response.containers = deps_.observe(project);

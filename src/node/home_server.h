@@ -2,6 +2,8 @@
 // later order ends the one in progress. It forgets them all at a restart, and the leader then repeats its
 // last.
 #pragma once
+#include <set>
+
 #include "io/loop.h"
 #include "io/rpc/transport.h"
 #include "model/home_messages.h"
@@ -25,6 +27,12 @@ class HomeServer {
 
   // Ends all orders without a result.
   void stop();
+  // These two concern the project's order in progress. An empty text ends the activity, and so does a minute.
+  void report_activity(const std::string& project, std::string text);
+  // Whether the order is to keep waiting for the service while it is unhealthy.
+  bool is_first_start(const std::string& project, const std::string& service) const;
+  // Returns the projects that have an order in progress.
+  std::set<std::string> list_busy_projects() const;
   Task<void> join() { co_await scope_.join(); }
 
  private:
@@ -36,6 +44,9 @@ class HomeServer {
     std::optional<stacks::HomeResult> result = {};
     Event ended = {};
     std::optional<MonoTime> first_refusal = {};
+    std::vector<std::string> first_starts = {};  // of the last request
+    std::string activity = {};
+    MonoTime activity_reported = {};
 
     // Call it for an order with a lower index. Returns whether that may replace this run.
     bool yields(MonoTime now);

@@ -45,6 +45,8 @@ static Result<> check_filters(const Filters& filters) {
       return invalid("health", value);
   for (const auto& value : filters.get("is-task"))
     if (value != "true" && value != "false" && value != "1" && value != "0") return invalid("is-task", value);
+  for (const auto& value : filters.get("panal.writes"))
+    if (!value.starts_with('/')) return invalid("panal.writes", value);
   for (const char* key : {"publish", "expose"})
     for (const auto& value : filters.get(key))
       if (!parse_port_filter(value))
@@ -74,7 +76,8 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
   });
 }
 
-// Leaves "is-task", "before" and "since" to handle_list_containers(). The "isolation" filter has no effect.
+// Leaves "is-task", "panal.writes", "before" and "since" to handle_list_containers(). The "isolation" filter
+// has no effect.
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
   // Matches the container's image and the images that it was built on. A name that no longer resolves matches
   // the reference with which the container was created.
@@ -124,9 +127,9 @@ static const Container& listed_record(const LiveContainer& live, std::optional<C
 
 static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
   CO_TRY(const Filters filters,
-         Filters::parse(call.request(),
-                        {"id", "name", "label", "status", "exited", "health", "network", "volume", "ancestor",
-                         "before", "since", "is-task", "publish", "expose", "isolation", "panal.joins"}));
+         Filters::parse(call.request(), {"id", "name", "label", "status", "exited", "health", "network",
+                                         "volume", "ancestor", "before", "since", "is-task", "publish",
+                                         "expose", "isolation", "panal.joins", "panal.writes"}));
   CO_TRYV(check_filters(filters));
   const int64_t limit = parse_int(call.request().param("limit", "0")).value_or(0);
   // As in Docker, a limit or a status filter also selects stopped containers.
@@ -142,6 +145,10 @@ static Task<Result<>> handle_list_containers(ApiDeps& deps, Call& call) {
       continue;
     if (matches_filters(deps, filters, c) && is_visible(c)) found.push_back(live);
   }
+  if (filters.has("panal.writes"))
+    for (const LivePtr& live : std::exchange(found, {}))
+      if (co_await writes_below(deps.backups->context().engine, live, filters.get("panal.writes")))
+        found.push_back(live);
   for (const char* key : {"before", "since"})
     for (const auto& name : filters.get(key)) {
       CO_TRY(const LivePtr boundary, deps.containers.find(name));

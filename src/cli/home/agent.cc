@@ -1,5 +1,7 @@
 #include "cli/home/agent.h"
 
+#include <fcntl.h>
+
 #include "cli/command/daemon_job.h"
 #include "cli/compose/operations/containers.h"
 #include "cli/format/values.h"
@@ -86,16 +88,26 @@ std::string read_failure_output(const compose::Context& ctx, const stacks::HomeO
   return {};
 }
 
+// The daemon takes each line of an order's output for a report, so those of Compose and of hooks are dropped.
+Result<Fd> reserve_output() {
+  Fd output(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
+  const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  if (!output || ::dup2(null.get(), STDOUT_FILENO) < 0 || ::dup2(null.get(), STDERR_FILENO) < 0)
+    return fail(sys_error(errno, "redirect the output"));
+  return output;
+}
+
 // One write keeps the line whole. The order continues if nobody reads it.
-void print_report(const std::string& text) {
+void print_report(int fd, const std::string& text) {
   std::string line = to_utf8(text);
   std::ranges::replace(line, '\n', ' ');
-  (void)write_all(STDOUT_FILENO, line + "\n");
+  (void)write_all(fd, line + "\n");
 }
 
 Result<std::string> respond_to_order(const compose::Context& ctx, project::Machine machine) {
   TRY(const auto order, read_request<project::Order>());
-  machine.report = print_report;
+  TRY(const Fd reports, reserve_output());
+  machine.report = std::bind_front(print_report, reports.get());
   stacks::HomeResult result;
   if (order.action == HomeAction::kRestore) result.output = read_failure_output(ctx, order);
   if (const Result<> done = project::carry_out_order(machine, order, result.data); !done)

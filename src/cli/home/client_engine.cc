@@ -1,5 +1,7 @@
 #include "cli/home/client_engine.h"
 
+#include <sys/socket.h>
+
 #include "cli/compose/operations/images.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
@@ -79,6 +81,13 @@ class ClientEngine final : public project::Engine {
     for (const auto& [name, value] : string_map_at(own, {"Spec", "Labels"}))
       attributes["node.labels." + name] = value;
     return attributes;
+  }
+
+  Result<project::Conduct> observe(const std::string& id) const override {
+    TRY(const Json conduct, client_.get("/panal/containers/" + id + "/conduct"));
+    return project::Conduct{bool_at(conduct, {"MayHaveServed"}),
+                            Duration(int_at(conduct, {"LongestService"})),
+                            bool_at(conduct, {"HasConnections"})};
   }
 
   Result<project::ServiceImages> provide_images(const compose::Project& project,
@@ -166,7 +175,28 @@ class ClientEngine final : public project::Engine {
             lifecycle,
             {.kind = compose::SelectionKind::kStart, .services = services, .follows_dependencies = false},
             actual));
-    return compose::start_services(ctx_, lifecycle, {.services = selection.services});
+    const auto is_first_start = [&](const std::string& service) {
+      const auto response = client_.get("/panal/projects/" + lifecycle.name + "/first-starts/" + service);
+      return response && bool_at(*response, {"FirstStart"});
+    };
+    return compose::start_services(ctx_, lifecycle,
+                                   {.services = selection.services, .may_become_healthy = is_first_start});
+  }
+
+  Result<> while_paused(const std::vector<std::string>& ids, Duration deadline,
+                        const std::function<Result<>()>& work) override {
+    const JsonObject request{{"IDs", to_json(ids)}, {"Timeout", deadline.count()}};
+    TRY(const client::HijackedConnection pause,
+        client_.upgrade("/panal/containers/pause", "tcp", dump(request)));
+    const Result<> done = work();
+    ::shutdown(pause.fd.get(), SHUT_WR);
+    const Result<Json> response = parse_json(pause.buffered + read_all(pause.fd.get()).value_or(""));
+    if (!done) return done;
+    if (!response)
+      return fail(Code::kTimeout,
+                  "the pause has ended before the copy; it may last for " + format_go_duration(deadline));
+    const std::string error = string_at(*response, {"Error"});
+    return error.empty() ? Result<>{} : fail(Code::kConflict, error);
   }
 
  private:

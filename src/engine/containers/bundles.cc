@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/path.h"
 #include "container/cgroup_path.h"
+#include "container/compose_labels.h"
 #include "engine/containers/container_namespaces.h"
 #include "engine/containers/container_streams.h"
 #include "engine/containers/host_devices.h"
@@ -12,6 +14,15 @@
 #include "engine/containers/validation.h"
 
 namespace panal {
+
+// The container would find a mixture of old and new data.
+static Result<> check_no_unfinished_exchange(const ContainerHost& host, const Container& c) {
+  const std::string project = compose_label(c, "project");
+  if (c.is_build_step || !is_valid_name(project, 1)) return {};
+  if (!host.files.exists(host.paths.data_root() + "/project-state/" + project + "/exchange.json")) return {};
+  return fail(Code::kConflict, "an exchange of the data of project " + project +
+                                   " is unfinished: `panal deploy` or `panal stack rollback` finishes it");
+}
 
 // Generates the OCI configuration and the other options for Runtime::create(). With build secrets, it
 // generates the configuration twice: `secret_json` has their variables, and `config_json` does not.
@@ -125,6 +136,7 @@ static bool is_tcp_port_published(const Records& records, uint16_t host_port) {
 
 Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   const ContainerSettings& settings = host_.settings;
+  CO_TRYV(check_no_unfinished_exchange(host_, draft));
   CO_TRYV(adapt_to_host(draft));
   CO_TRYV(deps_.links.check_targets_running(draft));
   const std::function<bool(uint16_t)> is_published = [this](uint16_t port) {

@@ -1,6 +1,7 @@
 #include "engine/networks/listening_ports.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "base/fd.h"
@@ -22,31 +23,58 @@ static bool is_in_listen_scope(std::string_view address, ListenScope scope) {
   return scope == ListenScope::kAnyAddress || !is_loopback(address);
 }
 
+namespace {
+
+// TCP_LISTEN, TCP_ESTABLISHED, and TCP_CLOSE, which an unconnected UDP socket has.
+constexpr std::string_view kListeningState = "0A", kEstablishedState = "01", kUnconnectedState = "07";
+
+// It refers to the text of its table.
+struct SocketRow {
+  std::string_view address, peer_address, state, inode;
+  uint16_t port = 0;
+};
+
 // A line looks like "0: 00000000:0BB8 00000000:0000 0A ...": a number, the local and remote address in hex,
-// and the state.
-std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope, SocketState state) {
-  // The states are TCP_LISTEN (0A) and TCP_CLOSE (07), which an unconnected UDP socket has.
-  const std::string_view wanted = state == SocketState::kListening ? "0A" : "07";
-  std::set<uint16_t> out;
-  for (const auto& line : split(table, '\n')) {
-    std::string_view rest = trim(line);
-    const auto next_field = [&rest] {
-      const std::string_view found = rest.substr(0, rest.find(' '));
-      rest = trim(rest.substr(found.size()));
-      return found;
-    };
-    (void)next_field();
-    const std::string_view local = next_field();
-    (void)next_field();
-    const size_t colon = local.find(':');
-    if (next_field() != wanted || colon == std::string_view::npos) continue;
-    if (!is_in_listen_scope(local.substr(0, colon), scope)) continue;
-    const std::string_view port = local.substr(colon + 1);
-    uint16_t number = 0;
-    if (std::from_chars(port.data(), port.data() + port.size(), number, 16).ec == std::errc())
-      out.insert(number);
+// and the state. The tenth field is the inode.
+std::vector<SocketRow> parse_socket_rows(std::string_view table) {
+  const auto take_until = [](std::string_view& text, char separator) {
+    const std::string_view taken = text.substr(0, text.find(separator));
+    text = trim(text.substr(taken.size()));
+    return taken;
+  };
+  std::vector<SocketRow> rows;
+  for (table = trim(table); !table.empty();) {
+    std::string_view line = take_until(table, '\n');
+    std::array<std::string_view, 10> words;
+    for (std::string_view& word : words) word = take_until(line, ' ');
+    SocketRow row{take_until(words[1], ':'), take_until(words[2], ':'), words[3], words[9]};
+    const std::string_view port = words[1];
+    if (port.starts_with(':') &&
+        std::from_chars(port.data() + 1, port.data() + port.size(), row.port, 16).ec == std::errc())
+      rows.push_back(row);
   }
+  return rows;
+}
+
+}  // namespace
+
+std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope, SocketState state) {
+  const std::string_view wanted = state == SocketState::kListening ? kListeningState : kUnconnectedState;
+  std::set<uint16_t> out;
+  for (const SocketRow& row : parse_socket_rows(table))
+    if (row.state == wanted && is_in_listen_scope(row.address, scope)) out.insert(row.port);
   return out;
+}
+
+TcpTable parse_tcp_table(std::string_view table) {
+  TcpTable parsed;
+  for (const SocketRow& row : parse_socket_rows(table)) {
+    if (row.state == kListeningState && !is_loopback(row.address))
+      parsed.listeners[parse_int(row.inode).value_or(0)] = row.port;
+    if (row.state == kEstablishedState && !is_loopback(row.peer_address))
+      parsed.connected_ports.insert(row.port);
+  }
+  return parsed;
 }
 
 static std::set<uint16_t> ports_of(int pid, ListenScope scope) {
@@ -66,13 +94,23 @@ bool is_listening_externally(int pid, const std::set<uint16_t>& ports) {
                              [&](uint16_t port) { return ports.empty() || ports.contains(port); });
 }
 
-Result<TcpListeners> read_tcp_listeners(int pid) {
+static Result<std::string> read_tcp_text(int pid) {
   const std::string dir = "/proc/" + std::to_string(pid) + "/net";
   // A kernel without IPv6 has no such table. If the process has exited, the next read fails, too.
   const auto ipv6 = read_file(dir + "/tcp6");
   if (!ipv6 && ipv6.error().code != Code::kNotFound) return fail(ipv6.error());
   TRY(std::string table, read_file(dir + "/tcp"));
   if (ipv6) table += *ipv6;
+  return table;
+}
+
+Result<TcpTable> read_tcp_table(int pid) {
+  TRY(const std::string table, read_tcp_text(pid));
+  return parse_tcp_table(table);
+}
+
+Result<TcpListeners> read_tcp_listeners(int pid) {
+  TRY(const std::string table, read_tcp_text(pid));
   return TcpListeners{.reachable = listening_ports(table, ListenScope::kNotLoopback),
                       .loopback = listening_ports(table, ListenScope::kLoopback)};
 }

@@ -2,6 +2,7 @@
 // a socket starts to listen, so callers poll.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string_view>
 
@@ -28,5 +29,14 @@ bool is_listening_externally(int pid, const std::set<uint16_t>& ports);
 // Returns the listeners in the network namespace of the process. It takes milliseconds, because the kernel
 // walks the connection table of the whole host.
 Result<TcpListeners> read_tcp_listeners(int pid);
+
+// It leaves out the listeners on a loopback address, and the connections from one.
+struct TcpTable {
+  std::map<uint64_t, uint16_t> listeners;  // their ports, by the inode of the socket
+  std::set<uint16_t> connected_ports;      // the local ports of established connections
+};
+TcpTable parse_tcp_table(std::string_view table);
+// It is as slow as read_tcp_listeners().
+Result<TcpTable> read_tcp_table(int pid);
 
 }  // namespace panal

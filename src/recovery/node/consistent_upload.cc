@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "container/compose_labels.h"
 #include "io/event.h"
 #include "recovery/node/sqlite_logs.h"
 #include "recovery/node/suspension.h"
@@ -97,6 +98,17 @@ bool ConsistentUpload::has_running_writer() const {
     for (const LivePtr& user : users.to_suspend(item(member), member.live.mode))
       if (user->record.state.phase == Phase::kRunning) return true;
   return false;
+}
+
+// A deployment may replace the containers during the wait for the lock, so it includes their projects.
+SuspensionLocks::Keys ConsistentUpload::list_lock_keys() const {
+  const MountUsers users(engine_.containers, request_.service_labels);
+  SuspensionLocks::Keys keys;
+  for (const Member& member : members_)
+    for (const auto& containers : {users.of(item(member)), users.to_suspend(item(member), member.live.mode)})
+      for (const LivePtr& user : containers)
+        keys.exclusive.insert({user->record.id, compose_label(user->record, "project")});
+  return keys;
 }
 
 Task<Result<>> ConsistentUpload::suspend() {
@@ -197,6 +209,9 @@ Error ConsistentUpload::timeout_error(Duration limit) const {
 Task<Result<bool>> ConsistentUpload::attempt(bool is_last) {
   for (Member& member : members_) CO_TRYV(co_await prepare(member));
   CO_TRY(const Duration limit, pause_limit());
+  // A checkpoint's pause has a deadline.
+  SuspensionLocks::Lock lock =
+      co_await engine_.suspension_locks.acquire(list_lock_keys(), std::nullopt, cancel_.get());
   if (cancel_->is_cancelled()) co_return fail(Code::kCancelled, "the operation was interrupted");
   Result<> captured = co_await suspend();
 
@@ -208,6 +223,7 @@ Task<Result<bool>> ConsistentUpload::attempt(bool is_last) {
                 {{"item", item(members_.front()).description()}});
     pause->cancel();
     co_await resume_containers(engine_);
+    lock.reset();
   };
   Scope scope;
   scope.spawn(resume_at_end());

@@ -43,6 +43,7 @@ class ConsistentUpload {
   Task<bool> conclude(std::function<Task<bool>()> is_consistent);
   Result<Duration> pause_limit() const;
   bool has_running_writer() const;
+  SuspensionLocks::Keys list_lock_keys() const;
   Task<Result<>> suspend();
   Task<void> copy_locally(Member& member, Cancel cancel);
   Task<Result<>> add_pass(Member& member, Cancel cancel);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "recovery/node/engine.h"
+
 namespace panal {
 
 // The other manifests have the names of their restic snapshots.
@@ -48,7 +50,8 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
   const EarlierPass earlier{.started = previous.time, .was_disturbed = !previous.warning.empty()};
   CO_TRY(const PreparedPass pass, co_await host_.host.prepare_pass(dir, earlier));
   if (!pass.shows_all_changes) previous = {};
-  CO_TRY(BackupCopy copy, co_await repository_.add_live_directory(dir, previous.snapshot));
+  CO_TRY(BackupCopy copy,
+         co_await repository_.add_live_directory(dir, previous.snapshot, {kCheckpointsName}));
   copy.time = pass.started;
   if (is_outdated_copy(copy, co_await host_.host.survey(dir, pass.started)))
     copy.warning = kChangedFilesWarning;
@@ -56,7 +59,7 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
 }
 
 Task<Result<BackupCopy>> DirectoryUpload::add_local_copy(const LocalCopyJob& job) {
-  return repository_.add_clone(job.dir + kLocalCopyData, /*parent=*/"");
+  return repository_.add_clone(job.dir + kLocalCopyData, /*parent=*/"", {kCheckpointsName});
 }
 
 Task<Result<>> DirectoryUpload::keep_manifest(std::string path) {

@@ -6,12 +6,17 @@
 #include "io/tree_mover.h"
 #include "io/tree_reader.h"
 #include "model/home_backup.h"
+#include "recovery/node/suspension_locks.h"
 #include "recovery/storage/repository.h"
 
 namespace panal {
 
 class ImagePuller;
 class LocalCertificateStore;
+
+// The directory at the top of a file system with the checkpoints of the data there. Backups leave it out, and
+// restores leave it in place.
+inline constexpr const char* kCheckpointsName = ".panal-data";
 
 // Runs the client as the agent of a project's home, and returns its response.
 using RunHomeClient = std::function<Task<Result<std::string>>(std::string mode, std::string request,
@@ -34,6 +39,7 @@ struct BackupEngine {
   ReadTree read_tree;
   TreeMover& mover;
   const RunHomeClient& run_home_client;
+  SuspensionLocks& suspension_locks;
 };
 
 }  // namespace panal

@@ -41,8 +41,9 @@ static Result<bool> has_files_below(HostFiles& files, const std::string& dir,
   if (!names) return fail(names.error());
   for (const std::string& name : *names) {
     const std::string path = prefix.empty() ? name : prefix + "/" + name;
-    if (path == "lost+found" || "/" + path == kUnfinishedMarker || std::ranges::count(kept, path) > 0)
-      continue;
+    const bool is_reserved =
+        path == "lost+found" || path == kCheckpointsName || "/" + path == kUnfinishedMarker;
+    if (is_reserved || std::ranges::count(kept, path) > 0) continue;
     const auto info = files.stat(dir + "/" + path, HostFiles::Symlink::kNoFollow);
     if (!info || !info->is_directory()) return true;
     TRY(const bool has_files, has_files_below(files, dir, kept, path));

@@ -36,6 +36,24 @@ Task<std::map<std::string, std::string>> find_host_path_writers(const BackupEngi
   co_return resolved;
 }
 
+Task<bool> writes_below(const BackupEngine& engine, LivePtr live, std::vector<std::string> paths) {
+  std::set<std::string> sources;
+  for (MountPoint mount : live->record.mounts) {
+    if (mount.type == "volume")
+      if (std::string device = host_path_of(mount, engine.volumes); !device.empty())
+        mount.source = std::move(device);
+    if (mount.rw && !item_name_of(mount).empty() && mount.source.starts_with('/'))
+      sources.insert(mounted_path(mount));
+  }
+  for (std::string& path : paths) path = clean_absolute_path(path);
+  for (const std::string& source : sources) {
+    const std::string real = co_await resolve_if_possible(engine, source);
+    for (const std::string& path : paths)
+      if (is_within(source, path) || is_within(real, path)) co_return true;
+  }
+  co_return false;
+}
+
 Task<Result<>> check_has_no_writer(const BackupEngine& engine, std::string path,
                                    std::vector<std::string> kept) {
   const std::string real = co_await resolve_if_possible(engine, path);

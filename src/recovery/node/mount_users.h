@@ -15,6 +15,9 @@ bool is_ended_task(const Container& container);
 // paths have no symbolic links, unless their share does not respond.
 Task<std::map<std::string, std::string>> find_host_path_writers(const BackupEngine& engine,
                                                                 std::vector<LivePtr> containers);
+// Whether the container has a writable mount whose data is at or below one of the host paths. It need not
+// run.
+Task<bool> writes_below(const BackupEngine& engine, LivePtr live, std::vector<std::string> paths);
 // Fails if a running container can write to the data at a host path, through any mount at, above or below it.
 // The `kept` paths, which are relative, are no part of that data.
 Task<Result<>> check_has_no_writer(const BackupEngine& engine, std::string path,

@@ -47,12 +47,13 @@ static Task<Result<BackupCopy>> upload_project_state(const BackupEngine& engine,
   CO_TRY(const auto snapshots, co_await repository.create_if_missing());
   const WallTime started = engine.restic.loop.wall_now();
   // Each file is replaced as a whole, so its inode shows every change. The excluded ones serve one
-  // deployment.
+  // deployment, or belong to checkpoints.
   const BackupCopy& previous = request.transfers.front().item.copy;
-  CO_TRY(BackupCopy copy,
-         co_await repository.add_live_directory(
-             std::move(dir), can_be_live_parent(snapshots, previous) ? previous.snapshot : "",
-             {".locks", "*/staging", "*/intents", "*/before.json"}));
+  CO_TRY(
+      BackupCopy copy,
+      co_await repository.add_live_directory(
+          std::move(dir), can_be_live_parent(snapshots, previous) ? previous.snapshot : "",
+          {".locks", "*/staging", "*/intents", "*/before.json", "*/data", "*/data.json", "*/exchange.json"}));
   if (!copy.flaw.empty()) co_return fail(Code::kInternal, copy.flaw);
   copy.time = started;
   copy.has_lost_predecessor = is_lost_copy(snapshots, previous);

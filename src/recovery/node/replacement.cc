@@ -259,7 +259,8 @@ static Result<> exchange_by_name(HostFiles& files, const std::string& path, cons
 // Without `outgoing`, it only adds the entries of `incoming`. No container starts in between.
 static Result<> exchange_entries(HostFiles& files, TreeMover& mover, const std::string& path,
                                  const std::string& incoming, const std::string& outgoing,
-                                 const std::vector<std::string>& kept) {
+                                 std::vector<std::string> kept) {
+  kept.emplace_back(kCheckpointsName);
   const std::string marker = path + kUnfinishedMarker;
   if (!is_present(files, incoming)) return {};
   TRYV(mover.remove_file(marker));  // A container may have left a link there.

@@ -72,7 +72,8 @@ std::set<std::string> list_suspended(const BackupEngine& engine) {
 
 Task<void> wait_for_backup_pause(const BackupEngine& engine, LivePtr live) {
   const auto has_resumed = [&live] { return live->record.state.phase != Phase::kPaused; };
-  if (has_resumed() || !list_suspended(engine).contains(live->record.id)) co_return;
+  if (has_resumed() || !live->record.paused_for_commit || !engine.suspension_locks.is_held(live->record.id))
+    co_return;
   (void)co_await poll_until(engine.restic.loop, 50ms, has_resumed,
                             65s);  // The command then reports the pause.
 }

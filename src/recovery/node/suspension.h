@@ -12,7 +12,7 @@ Task<void> resume_containers(const BackupEngine& engine);
 
 // Returns the IDs of the containers that are to be resumed.
 std::set<std::string> list_suspended(const BackupEngine& engine);
-// Lets a user's command outlast a backup's pause of the default length.
+// Lets a user's command outlast a pause of the default length for a backup or a checkpoint.
 Task<void> wait_for_backup_pause(const BackupEngine& engine, LivePtr live);
 // A container that a user stops stays so after the backup.
 Result<> cancel_restart_after_backup(const BackupEngine& engine, const Container& container);

@@ -23,7 +23,8 @@ bool has_exited(const client::ContainerDetails& container) {
 }
 
 // Returns false while the condition may still become true, and an error once it cannot.
-Result<bool> is_condition_met(const Context& ctx, Condition condition, const ProjectContainer& container) {
+Result<bool> is_condition_met(const Context& ctx, const StartOptions& options, Condition condition,
+                              const ProjectContainer& container) {
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
   if (condition == Condition::kCompleted) {
     if (!has_exited(state)) return false;
@@ -32,6 +33,9 @@ Result<bool> is_condition_met(const Context& ctx, Condition condition, const Pro
     return fail(Code::kInternal, "service \"" + container.service + "\" didn't complete successfully: exit " +
                                      std::to_string(state.exit_code));
   }
+  const bool is_unhealthy = state.health == "unhealthy" && !has_exited(state);
+  if (is_unhealthy && options.may_become_healthy && options.may_become_healthy(container.service))
+    return false;
   const std::string failed = "dependency failed to start: container " + container.name + " ";
   if (has_exited(state) || state.health == "unhealthy") print_last_output(ctx, state);
   if (has_exited(state))
@@ -121,7 +125,7 @@ class StartupScheduler {
       for (const ProjectContainer& container : containers)
         ctx_.report("Container", container.name, "Waiting");
     for (; gate.met < containers.size(); ++gate.met) {
-      TRY(const bool met, is_condition_met(ctx_, gate.condition, containers[gate.met]));
+      TRY(const bool met, is_condition_met(ctx_, options_, gate.condition, containers[gate.met]));
       if (!met) break;
       ctx_.report("Container", containers[gate.met].name,
                   gate.condition == Condition::kCompleted ? "Exited" : "Healthy");

@@ -16,6 +16,8 @@ struct StartOptions {
   std::optional<client::StopOptions> restart = {};
   int timeout_seconds = 0;  // for each awaited dependency; 0 is unlimited
   const std::atomic<bool>* cancelled = nullptr;
+  // Returns whether a dependency on the service is still awaited although it is unhealthy.
+  std::function<bool(const std::string& service)> may_become_healthy = nullptr;
 };
 
 // Starts every container of these services that is not running. Returns the first error.
