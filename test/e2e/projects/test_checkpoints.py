@@ -1,0 +1,130 @@
+"""The undo of an upgrade returns the data with the release, unless that would rewind a promised write."""
+
+import os
+
+from projects.fixture import runs, service
+from projects.upgrades import POSTGRES, UpgradeCase, application, postgres
+
+SQLITE = {"SQL": "sqlite3 /data/app.db"}
+
+
+class CheckpointTest(UpgradeCase):
+    def start(self, sections=None, volume="./data:/data", **others):
+        self.build("app:1", 1)
+        shop = self.copy()
+        self.describe = lambda image, **more: shop.describe(sections, web=application(image, environment=SQLITE, volumes=[volume], ports=["8080:80"]),
+                                                            **{**others, **more})
+        self.describe("app:1")
+        shop.deploy().check()
+        self.add(1)
+        return shop
+
+    def test_a_crash_after_the_migration_returns_the_data_and_a_retry_works(self):
+        shop = self.start({"volumes": {"data": {}}}, "data:/data")
+        self.build("app:2", 2, "crash")
+        self.describe("app:2")
+        self.assertIn("shop_data", shop.deploy("--dry-run").check().out)
+        self.assertIn("has returned to its checkpoint", shop.deploy().check(2).err)
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+        self.add(2)
+        self.docker("system", "prune", "-f", "--volumes").check()
+        self.build("app:3", 2)
+        self.describe("app:3")
+        shop.deploy().check()
+        self.assertEqual((self.served(), self.list_kinds()), (("app:3", ["1", "2"]), ["set-aside", "checkpoint"]))
+
+    def test_a_rollback_returns_the_data_on_request_and_goes_forward_again(self):
+        shop = self.start()
+        self.build("app:2", 2)
+        self.describe("app:2")
+        shop.deploy().check()
+        self.add(2)
+        self.assertFails(self.panal("stack", "rollback", "shop"), "returned to the newer one")
+        self.assertFails(self.panal("stack", "rollback", "--data", "shop", "1"), "It lacks what web wrote", "--yes")
+        self.assertEqual(self.served(), ("app:2", ["1", "2"]))
+
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "2").check()
+        self.assertEqual(self.served(), ("app:2", ["1", "2"]))
+
+    def test_a_failed_rollback_leaves_the_release_that_worked_with_its_data(self):
+        shop = self.start()
+        self.manager.exec("shop-web-1", "sqlite3", "/data/app.db", "insert into versions values (2); alter table orders1 rename to orders2").check()
+        self.build("app:2", 2)
+        self.describe("app:2")
+        shop.deploy().check()
+        self.add(2)
+        self.assertFails(self.panal("stack", "rollback", "--data", "--yes", "shop", "1"), "returned to the newer one")
+        self.assertEqual(self.served(), ("app:2", ["1", "2"]))
+
+    def test_a_version_that_has_worked_stays_when_another_service_fails(self):
+        shop = self.start(side=service())
+        self.build("app:2", 2)
+        self.describe("app:2", side=service("sleep 3; exit 1", deploy={"update_config": {"monitor": "60s"}}))
+        failed = shop.deploy()
+        self.assertFails(failed, "the new release of web stays")
+        self.assertEqual(self.served(), ("app:2", ["1"]))
+        self.assertIn("shop-side-1", runs(self.manager))
+        self.follow_advice(failed).check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+    def test_a_waived_checkpoint_copies_nothing(self):
+        shop = self.start()
+        self.build("app:2", 2)
+        self.describe("app:2")
+        shop.deploy("--no-checkpoint").check()
+        self.assertFalse(os.path.exists(self.manager.data_root + "/project-state/shop/data"))
+        self.assertFails(self.panal("stack", "rollback", "--data", "--yes", "shop", "1"), "has no data")
+
+    def test_a_disk_of_its_own_is_refused_when_full_and_returns_otherwise(self):
+        self.manager.run_in("sh", "-c", "mkdir -p /srv/disk && mount -t tmpfs -o size=16m disk /srv/disk").check()
+        self.addCleanup(self.manager.run_in, "umount", "-l", "/srv/disk")
+        shop = self.start(volume="/srv/disk:/data")
+        self.manager.exec("shop-web-1", "dd", "if=/dev/urandom", "of=/data/blob", "bs=1M", "count=10").check()
+        before = runs(self.manager)
+        self.build("app:2", 2, "crash")
+        self.describe("app:2")
+        self.assertFails(shop.deploy(), "needs 10", "--no-checkpoint")
+        self.assertEqual(runs(self.manager), before)
+
+        self.manager.exec("shop-web-1", "rm", "/data/blob").check()
+        shop.deploy().check(2)
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+    def test_the_files_of_a_project_that_mounts_its_directory_stay(self):
+        shop = self.start(volume=".:/data")
+        self.build("app:2", 2)
+        self.describe("app:2")
+        shop.deploy().check()
+        shop.write("compose.yaml", edited := shop.read("compose.yaml") + "\n# an edit\n")
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual((self.served(), shop.read("compose.yaml")), (("app:1", ["1"]), edited))
+
+
+class SharedDatabaseTest(UpgradeCase):
+    images = ("alpine", "sql-clients", "postgres")
+
+    def test_the_other_application_loses_no_write(self):
+        self.build("app:1", 1)
+        self.build("app:2", 2, "crash")
+        shop = self.copy()
+        # It prints each row once the database has committed it.
+        writes = f"until {POSTGRES} 'create table if not exists visits (id int)'; do sleep 0.2; done; " \
+                 f"for i in $$(seq 99999); do {POSTGRES} \"insert into visits values ($$i)\" && echo $$i; sleep 0.05; done"
+        blog = {**service(writes), "image": "sql-clients", "depends_on": ["db"]}
+        for image in ("app:1", "app:2"):
+            shop.describe(web=application(image, environment={"SQL": POSTGRES}, ports=["8080:80"]), blog=blog, db=postgres("./db"))
+            result = shop.deploy()
+            if image == "app:1":
+                result.check()
+                self.add(1)
+        self.assertFails(result, "the data of web has stayed")
+        promised = set(self.docker("logs", "shop-blog-1").out.split())
+        stored = self.manager.exec("shop-db-1", "psql", "-U", "postgres", "-tAc", "select id from visits").check().out.split()
+        self.assertTrue(promised and promised <= set(stored))
+
+        # A retry keeps the checkpoint from before the migration.
+        self.follow_advice(shop.deploy()).check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
