@@ -119,6 +119,7 @@ class SharedDatabaseTest(UpgradeCase):
             result = shop.deploy()
             if image == "app:1":
                 result.check()
+                self.wait_until_ready("shop-web-1")
                 self.add(1)
         self.assertFails(result, "the data of web has stayed")
         promised = set(self.docker("logs", "shop-blog-1").out.split())
@@ -127,4 +128,5 @@ class SharedDatabaseTest(UpgradeCase):
 
         # A retry keeps the checkpoint from before the migration.
         self.follow_advice(shop.deploy()).check()
+        self.wait_until_ready("shop-web-1")
         self.assertEqual(self.served(), ("app:1", ["1"]))
