@@ -63,7 +63,9 @@ class CheckpointCommandsTest(ProjectCase):
         self.deploy(2).check()
         self.assertRegex(self.panal("stack", "rollback", "shop").check().out, "does not touch volume data.*add --data")
         self.assertEqual(self.log(), "121")
-        self.assertFails(self.panal("stack", "rollback", "--data", "shop", "3"), "return the data of shop_data", "add --yes")
+        asked = self.panal("stack", "rollback", "--data", "shop", "3")
+        self.assertFails(asked, "add --yes")
+        self.assertIn("return the data of shop_data", asked.out)
         self.assertEqual(self.log(), "121")
         self.assertNotIn("does not touch", self.panal("stack", "rollback", "--data", "--yes", "shop", "3").check().out)
         self.assertEqual(self.log(), "11")
@@ -76,6 +78,12 @@ class CheckpointCommandsTest(ProjectCase):
         self.assertFails(self.panal("stack", "data", "rm", "--force", "shop", aside["ID"], "typo"), "nothing was deleted")
         self.assertEqual(self.panal("stack", "data", "rm", "--force", "shop", aside["ID"]).check().line, aside["ID"])
         self.assertNotIn(aside["ID"], self.panal("stack", "data", "ls", "-q").check().lines)
+
+    def test_the_list_names_a_node_that_does_not_respond(self):
+        self.cluster.power_off(2)
+        self.addCleanup(self.cluster.wait_nodes, 2)
+        self.addCleanup(self.cluster.power_on, 2)
+        self.assertIn("node node2 has not listed its data", self.panal("stack", "data", "ls").check().err)
 
     def test_a_rollback_that_cannot_return_data_changes_nothing(self):
         self.deploy(2, "--no-checkpoint").check()
@@ -125,3 +133,17 @@ class FollowedCheckpointsTest(GitCase):
         push(3)
         self.sync().check()
         self.assertEqual([row["Kind"] for row in list_data(self)], ["checkpoint"])
+
+    def test_every_report_names_the_command_for_a_release_that_has_stayed(self):
+        build_versions(self, self.manager, 2)
+        self.repository.push({"apps/shop/compose.yaml": compose_file(VOLUME, app=app(1), side=service())})
+        self.follow("--yes").check()
+        server = {**app(2), "command": ["sh", "-c", "cat /version >> /data/log; httpd -f -h /etc"]}
+        side = service("until wget -qO- http://app/hostname; do sleep 0.1; done; sleep 3; exit 1", deploy={"update_config": {"monitor": "60s"}})
+        self.repository.push({"apps/shop/compose.yaml": compose_file(VOLUME, app=server, side=side)})
+        synced = self.sync().check(1)
+        [problem] = self.deployment_problems()
+        for report in (synced.out, self.panal("stack", "history", "shop").check().out, problem["Message"]):
+            self.assertRegex(report, 'undo is incomplete: the new release of app stays.*"panal stack rollback --data shop 1"')
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual(self.manager.exec("shop-app-1", "cat", "/data/log").out, "11")
