@@ -24,24 +24,29 @@ static bool has_name(const std::vector<std::string>& names, const std::string& n
   return std::ranges::count(names, name) > 0;
 }
 
-// A container whose image has not been replaced yet may have started again, as at a reboot. The checkpoint
-// then lacks its writes. It is taken again as long as no new image can have changed the data.
+// A repeated order keeps what its first attempt has planned, which has since stopped and replaced containers.
+// An old one may have started again, as at a reboot, and the checkpoint then lacks its writes. So it is taken
+// again as long as no new image can have changed the data.
 Result<DataSets> DataSteps::select_due(DataSets planned, const std::vector<std::string>& services,
                                        const HomeState& home) const {
-  TRY(DataSets sets, planned.empty() ? DataSets() : read_data_sets(machine_.disk, store_));
+  TRY(DataSets sets, read_data_sets(machine_.disk, store_));
   for (DataSet& set : sets) {
-    if (set.deployment != deployment_ || set.state != State::kCheckpoint) continue;
-    bool is_replaced = false, has_old_run = false;
-    for (const std::string& name : set.upgraded) {
-      if (!home.containers.contains(name)) continue;
-      for (const Container& container : home.containers.at(name)) {
-        const bool is_old = set.images.contains(name) && set.images.at(name) == container.image_id;
-        is_replaced |= !is_old && container.started != WallTime();
-        has_old_run |= is_old && (container.is_active() || container.started > WallTime(Duration(set.time)));
-      }
-    }
-    if (!is_replaced) continue;
+    if (set.deployment != deployment_) continue;
     std::erase_if(planned, [&set](const DataSet& other) { return other.overlaps(set); });
+    bool is_replaced = false, has_old_run = false;
+    const auto note = [&](const Container& run) {
+      const bool is_old = set.images.contains(run.service) && set.images.at(run.service) == run.image_id;
+      is_replaced |= !is_old && run.started > WallTime(Duration(set.time));
+      has_old_run |= is_old && (run.is_active() || run.started > WallTime(Duration(set.time)));
+    };
+    for (const std::string& name : set.upgraded) {
+      if (home.containers.contains(name)) std::ranges::for_each(home.containers.at(name), note);
+      if (home.last_runs.contains(name)) note(home.last_runs.at(name));
+    }
+    if (!is_replaced) {
+      planned.push_back(set);
+      continue;
+    }
     set.must_stay |= has_old_run;
     TRYV(store(set));
   }
@@ -98,38 +103,42 @@ Result<> DataSteps::copy(const DataSet& set, const std::string& note) const {
   return {};
 }
 
+// One write hands the directories of the replaced copies over, and marks the remaining ones for removal.
+Result<> DataSteps::add_checkpoint(DataSet& set) const {
+  set.deployment = deployment_;
+  set.time = machine_.now().time_since_epoch().count();
+  set.id = make_id(set);
+  TRY(DataSets sets, read_data_sets(machine_.disk, store_));
+  for (DataSet& earlier : sets)
+    if (has_name(set.replaced, earlier.id))
+      earlier.state = State::kIncomplete;
+    else if (earlier.state == State::kCheckpoint && earlier.overlaps(set))
+      earlier.state = State::kBeforeFailure;
+  for (size_t i = 0; i < set.copies.size(); ++i) {
+    DataCopy& copy = set.copies[i];
+    TRY(const std::string fresh, make_directory(set.id, i, copy));
+    const auto take_over = [&](const DataCopy& other) {
+      const bool fits = copy.directory.empty() && other.path == copy.path &&
+                        other.directory.starts_with(fresh.substr(0, fresh.rfind('/') + 1));
+      if (fits) copy.directory = other.directory;
+      return fits;
+    };
+    for (DataSet& earlier : sets)
+      if (has_name(set.replaced, earlier.id)) std::erase_if(earlier.copies, take_over);
+    if (copy.directory.empty()) copy.directory = fresh;
+  }
+  sets.push_back(set);
+  return write_data_sets(machine_.disk, store_, sets);
+}
+
 Result<> DataSteps::begin_checkpoints(DataSets& due) const {
   for (DataSet& set : due) {
-    set.deployment = deployment_;
-    set.time = machine_.now().time_since_epoch().count();
-    set.id = make_id(set);
-    // One write hands the directories of the earlier copies over, and marks the remaining ones for removal.
-    TRY(DataSets sets, read_data_sets(machine_.disk, store_));
-    std::set<std::string> replaced;
-    for (const DataSet& earlier : list_replaceable(sets, set)) replaced.insert(earlier.id);
-    for (size_t i = 0; i < set.copies.size(); ++i) {
-      DataCopy& copy = set.copies[i];
-      TRY(const std::string fresh, make_directory(set.id, i, copy));
-      const auto take_over = [&](const DataCopy& other) {
-        const bool fits = copy.directory.empty() && other.path == copy.path &&
-                          other.directory.starts_with(fresh.substr(0, fresh.rfind('/') + 1));
-        if (fits) copy.directory = other.directory;
-        return fits;
-      };
-      for (DataSet& earlier : sets)
-        if (replaced.contains(earlier.id)) {
-          earlier.state = State::kIncomplete;
-          std::erase_if(earlier.copies, take_over);
-        }
-      if (copy.directory.empty()) copy.directory = fresh;
-    }
-    replaced.erase(set.id);
-    std::erase_if(sets, [&set](const DataSet& other) { return other.id == set.id; });
-    sets.push_back(set);
-    TRYV(write_data_sets(machine_.disk, store_, sets));
-    TRYV(discard_data_sets(machine_, store_,
-                           [&](const DataSet& other) { return replaced.contains(other.id); }));
+    set.state = State::kIncomplete;
+    TRYV(set.id.empty() ? add_checkpoint(set) : store(set));
   }
+  TRYV(discard_data_sets(machine_, store_, [this](const DataSet& set) {
+    return set.state == State::kIncomplete && set.deployment != deployment_;
+  }));
   for (const DataSet& set : due) {
     std::string note = "while the services run";
     for (int pass = 1; pass <= kMaxLivePasses; ++pass) {
@@ -176,6 +185,7 @@ Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
 }
 
 Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) const {
+  const Images images = find_data_images(home, list_recorded_images(home));
   std::vector<Exchange> exchanges;
   std::vector<std::string> stopping;
   for (const DataSet& set : incoming) {
@@ -184,12 +194,11 @@ Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) co
     outgoing.state = State::kSetAside;
     outgoing.time = machine_.now().time_since_epoch().count();
     outgoing.id = make_id(outgoing);
-    outgoing.was_working = true;
     if (set.state == State::kSetAside) outgoing.newer_images.clear();
     for (const std::string& name : set.upgraded) outgoing.images[name];
-    for (auto& [name, id] : outgoing.images)
-      if (const Container* run = home.find_last_run(name)) id = run->image_id;
-    std::erase_if(outgoing.images, [](const auto& entry) { return entry.second.empty(); });
+    std::erase_if(outgoing.images, [&images](const auto& entry) { return !images.contains(entry.first); });
+    for (auto& [name, id] : outgoing.images) id = images.at(name);
+    outgoing.was_working = has_working_clients(outgoing, home, machine_.now());
     for (size_t i = 0; i < set.copies.size(); ++i) {
       TRY(outgoing.copies[i].directory, make_directory(outgoing.id, i, set.copies[i]));
     }

@@ -32,6 +32,7 @@ class DataSteps {
  private:
   std::string make_id(const DataSet& set) const;
   Result<std::string> make_directory(const std::string& id, size_t index, const DataCopy& copy) const;
+  Result<> add_checkpoint(DataSet& set) const;
   Result<> copy(const DataSet& set, const std::string& note) const;
   Result<> store(const DataSet& set, const std::string& replaced_id = "") const;
 

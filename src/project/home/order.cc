@@ -231,6 +231,10 @@ class OrderRunner {
     if (deploys) snapshot_ = store_.read_snapshot().value_or(Snapshot());
     const bool has_begun = deploys && snapshot_.deployment == order_.deployment;
     if (has_begun) home_.is_deployed = snapshot_.was_deployed;
+    if (has_begun && !is_first_) {
+      Images& images = goal_.base_images.emplace();
+      for (const HomeService& service : snapshot_.last.services) images[service.name] = service.image_id;
+    }
     const bool is_waived = goal_.release.waives_checkpoints ||
                            (has_begun ? snapshot_.skips_checkpoint : goal_.intent.skips_checkpoint);
     goal_.takes_checkpoints = takes_checkpoints && deploys && !is_waived;
@@ -248,7 +252,8 @@ class OrderRunner {
   Result<> plan_and_write_files() {
     TRY(Fd files_lock, store_.lock_files(goal_.release.root));
     TRYV(plan(/*takes_checkpoints=*/true));
-    TRY(checkpoints_, data_.select_due(plan_.checkpoints, services_, home_));
+    TRY(checkpoints_,
+        goal_.takes_checkpoints ? data_.select_due(plan_.checkpoints, services_, home_) : DataSets());
     if (!checkpoints_.empty() || !plan_.returning.empty()) {
       files_lock = Fd();
       TRYV(checkpoints_.empty() ? data_.exchange(plan_.returning, home_)

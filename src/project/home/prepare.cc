@@ -272,7 +272,7 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
   for (const HomeService& service : request.current.services)
     if (!request.target->find(service.name)) goal.obsolete.push_back(service.name);
   TRY(const DataSets sets, read_data_sets(machine.disk, store));
-  const std::vector<std::string> data_sets = choose_data_sets(sets, home, goal.release);
+  const std::vector<std::string> data_sets = choose_data_sets(sets, home, goal.release, machine.now());
   if (request.returns_data && data_sets.empty())
     return fail(Code::kNotFound,
                 "the node has no data on which the images of that revision have run: see \"panal stack data "

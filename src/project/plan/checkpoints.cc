@@ -28,8 +28,8 @@ struct Unit {
   std::string source = {};
   Place place = {};
   Names writers = {}, clients = {};
-  std::optional<bool> is_wanted = {};      // by a label
-  std::vector<std::string> excluded = {};  // by a label
+  std::optional<bool> is_wanted = {};  // by a label
+  Names excluded = {};                 // by a label
   std::vector<std::string> kept = {};
   DataSurvey survey = {};
   std::string omission = {};  // why it is left out
@@ -40,7 +40,12 @@ std::string describe_size(uint64_t bytes) { return human_size(static_cast<double
 class CheckpointPlanner {
  public:
   CheckpointPlanner(const PlanInput& input, Plan& plan)
-      : input_(input), machine_(input.machine), release_(input.goal.release), plan_(plan) {}
+      : input_(input),
+        machine_(input.machine),
+        release_(input.goal.release),
+        plan_(plan),
+        recorded_(input.goal.base_images.value_or(list_recorded_images(input.home))),
+        images_(find_data_images(input.home, recorded_)) {}
 
   Result<> run() {
     for (const ResolvedService& service : release_.services) add_service(service);
@@ -59,7 +64,7 @@ class CheckpointPlanner {
       if (unit.omission.empty() || has_database(unit)) linking.push_back(&unit);
     }
     while (!linking.empty()) TRYV(add_checkpoint(extract_group(linking)));
-    return check_space();
+    return allot_space();
   }
 
  private:
@@ -76,8 +81,7 @@ class CheckpointPlanner {
     service.run = input_.home.is_elsewhere ? nullptr : input_.home.find_last_run(resolved.name);
     if (!service.run)
       service.change = Service::Change::kNew;
-    else if (service.run->image_id != resolved.image_id &&
-             plan_.services.at(resolved.name).makes_containers())
+    else if (images_.at(resolved.name) != resolved.image_id)
       service.change = Service::Change::kUpgraded;
     has_unknown_image_ |= resolved.image_id.empty();
     service.request = parse_request(resolved.request);
@@ -125,7 +129,7 @@ class CheckpointPlanner {
         if (mount->first == path)
           unit->second.is_wanted = !excludes && unit->second.is_wanted.value_or(true);
         else
-          unit->second.excluded.push_back(clean_path(path.substr(mount->first.size())));
+          unit->second.excluded.insert(clean_path(path.substr(mount->first.size())));
       }
     }
   }
@@ -152,7 +156,7 @@ class CheckpointPlanner {
                                                       : input);
     paths.push_back(real_root + "/.git");
     paths.push_back(clean_absolute_path(unit.place.top + "/" + kCopiesName));
-    std::vector<std::string> kept = unit.excluded;
+    std::vector<std::string> kept(unit.excluded.begin(), unit.excluded.end());
     for (const std::string& other : paths)
       if (other.starts_with(path + "/")) kept.push_back(other.substr(path.size() + 1));
     return kept;
@@ -170,7 +174,7 @@ class CheckpointPlanner {
       TRY(unit.omission, find_omission(unit));
     }
     const bool is_copied = unit.omission.empty();
-    std::vector<std::string> without = unit.excluded;
+    std::vector<std::string> without(unit.excluded.begin(), unit.excluded.end());
     without.insert(without.end(), unit.survey.mount_points.begin(), unit.survey.mount_points.end());
     plan_.data_changes.push_back(
         {is_copied ? DataChange::Action::kCopy : DataChange::Action::kLeaveOut, unit.source,
@@ -262,7 +266,7 @@ class CheckpointPlanner {
         set.copies.push_back({unit->source, unit->place.path, "", unit->kept, unit->survey.size_bytes});
       set.must_stay |= !unit->omission.empty();
       for (const std::string& name : unit->clients) {
-        if (const Container* run = services_.at(name).run) set.images[name] = run->image_id;
+        if (services_.at(name).run) set.images[name] = images_.at(name);
         set.newer_images[name] = release_.find(name)->image_id;
         // A proxy promises only what the upgraded service behind it does.
         const auto is_direct = [&](const std::string& writer) {
@@ -277,18 +281,18 @@ class CheckpointPlanner {
     }
     set.upgraded.assign(upgraded.begin(), upgraded.end());
     set.others.assign(others.begin(), others.end());
-    for (const std::string& name : upgraded)
-      if (const Container* run = services_.at(name).run) set.was_working &= is_up(*run);
+    set.was_working = has_working_clients(set, input_.home, machine_.now());
     if (!set.copies.empty()) plan_.checkpoints.push_back(std::move(set));
     return {};
   }
 
   // An image that has yet to be built or pulled may turn out to be the same.
-  Result<> check_space() {
+  Result<> allot_space() {
     TRY(const DataSets sets, read_data_sets(machine_.disk, input_.store));
     std::map<std::string, std::pair<const Place*, uint64_t>> needs;  // by the top of the file system
-    for (const DataSet& planned : plan_.checkpoints) {
-      const DataSets replaceable = list_replaceable(sets, planned);
+    for (DataSet& planned : plan_.checkpoints) {
+      const DataSets replaceable = list_replaceable(sets, planned, recorded_);
+      for (const DataSet& set : replaceable) planned.replaced.push_back(set.id);
       for (const DataCopy& copy : planned.copies) {
         uint64_t reused = 0;
         for (const DataSet& set : replaceable)
@@ -315,6 +319,7 @@ class CheckpointPlanner {
   const Machine& machine_;
   const Release& release_;
   Plan& plan_;
+  const Images recorded_, images_;
   std::map<std::string, Service> services_;
   std::map<std::string, Names> named_;
   std::map<std::string, Unit> units_;  // by path, or by source for a share

@@ -10,7 +10,7 @@
 
 namespace panal::project {
 
-using Images = std::map<std::string, std::string>;
+using State = DataSet::State;
 
 static bool has_images(const Release& release, const Images& images) {
   size_t count = 0;
@@ -22,32 +22,42 @@ static bool has_images(const Release& release, const Images& images) {
   return count > 0;
 }
 
-// The sets whose services change their images come first. Without one, the release runs already, as after an
-// undo whose data has stayed, and only the sets of one deployment return.
-std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home,
-                                          const Release& release) {
+// The last data that has worked comes first. Of the other checkpoints, the first is from before the failure.
+static std::pair<int, int64_t> rank(const DataSet* set) {
+  if (set->was_working) return {2, set->time};
+  return set->state == State::kSetAside ? std::pair(0, set->time) : std::pair(1, -set->time);
+}
+
+// A set is needed if its clients change their images, or do not work. If none is, the person wants other data
+// for the release that runs, and only the sets of one deployment return. Such a rollback cannot be taken back
+// by itself, so it avoids data that has never worked.
+std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home, const Release& release,
+                                          WallTime now) {
+  const Images images = find_data_images(home, list_recorded_images(home));
   const auto changes_image = [&](const auto& entry) {
-    const Container* run = home.find_last_run(entry.first);
     const ResolvedService* service = release.find(entry.first);
-    return run && service && run->image_id != service->image_id;
+    return service && images.contains(entry.first) && images.at(entry.first) != service->image_id;
   };
-  std::vector<const DataSet*> changing, unchanged;
+  std::vector<const DataSet*> needed, optional;
   for (const DataSet& set : sets) {
-    const bool has_run_newer = set.state == DataSet::State::kSetAside;
+    const bool is_aside = set.state == State::kSetAside;
     const bool matches =
-        has_images(release, set.images) || (has_run_newer && has_images(release, set.newer_images));
-    if (matches && set.state != DataSet::State::kIncomplete)
-      (std::ranges::any_of(set.images, changes_image) ? changing : unchanged).push_back(&set);
+        has_images(release, set.images) || (is_aside && has_images(release, set.newer_images));
+    if (!matches || set.state == State::kIncomplete) continue;
+    const bool may_help = set.was_working || !is_aside;
+    if (std::ranges::any_of(set.images, changes_image) || (may_help && !has_working_clients(set, home, now)))
+      needed.push_back(&set);
+    else if (set.was_working || (may_help && set.deployment == home.ledger.deployment))
+      optional.push_back(&set);
   }
-  std::vector<const DataSet*>& candidates = changing.empty() ? unchanged : changing;
-  std::ranges::sort(candidates, std::greater(),
-                    [](const DataSet* set) { return std::pair(set->was_working, set->time); });
+  std::vector<const DataSet*>& candidates = needed.empty() ? optional : needed;
+  std::ranges::stable_sort(candidates, std::greater(), rank);
   std::vector<const DataSet*> chosen;
   std::vector<std::string> ids;
   for (const DataSet* set : candidates) {
     const auto overlaps = [set](const DataSet* other) { return set->overlaps(*other); };
     if (std::ranges::any_of(chosen, overlaps)) continue;
-    if (changing.empty() && set->deployment != candidates.front()->deployment) continue;
+    if (needed.empty() && set->deployment != candidates.front()->deployment) continue;
     chosen.push_back(set);
     ids.push_back(set->id);
   }
@@ -105,7 +115,7 @@ Result<> plan_data_return(const PlanInput& input, Plan& plan) {
   TRY(const DataSets sets, read_data_sets(input.machine.disk, input.store));
   for (const std::string& id : input.goal.intent.data_sets) {
     const auto set = std::ranges::find(sets, id, &DataSet::id);
-    if (set == sets.end() || set->state == DataSet::State::kIncomplete) {
+    if (set == sets.end() || set->state == State::kIncomplete) {
       plan.obstacles.push_back({Code::kNotFound, "the data " + id + " was removed"});
       continue;
     }

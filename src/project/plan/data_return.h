@@ -5,8 +5,8 @@
 namespace panal::project {
 
 // Returns the IDs of the sets that the release's images have run on. No two of them share a mount.
-std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home,
-                                          const Release& release);
+std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home, const Release& release,
+                                          WallTime now);
 // Returns why the set cannot take the place of the live data now, or an empty string.
 Result<std::string> find_exchange_obstacle(const Machine& machine, const std::string& project,
                                            const DataSet& set);

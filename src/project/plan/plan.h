@@ -15,6 +15,7 @@ struct Goal {
   bool goes_back = false;                  // The release is an earlier one, which no sender offers now.
   bool keeps_other_files = false;          // It deletes no file that the release does not name.
   bool takes_checkpoints = false;
+  std::optional<Images> base_images = {};  // Once a deployment has begun, the home has its release instead.
   // If this is set, only the files that these services mount change.
   std::optional<std::vector<std::string>> file_users = {};
 };

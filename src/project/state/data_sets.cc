@@ -8,6 +8,9 @@ namespace panal::project {
 
 using State = DataSet::State;
 
+static constexpr Duration kTrialAfterRestart = 1min;
+static constexpr std::array kExitCodesOfStop = {0, 137, 143};
+
 template <class A>
 void fields(A& a, Exchange& exchange) {
   a("Incoming", exchange.incoming);
@@ -18,6 +21,12 @@ void fields(A& a, Exchange& exchange) {
 bool DataSet::overlaps(const DataSet& other) const {
   return std::ranges::find_first_of(copies, other.copies, {}, &DataCopy::path, &DataCopy::path) !=
          copies.end();
+}
+
+bool DataSet::covers(const DataSet& other) const {
+  return std::ranges::all_of(other.copies, [this](const DataCopy& copy) {
+    return std::ranges::count(copies, copy.path, &DataCopy::path) > 0;
+  });
 }
 
 uint64_t DataSet::count_bytes() const {
@@ -56,19 +65,100 @@ Result<> write_exchanges(Disk& disk, const Store& store, const std::vector<Excha
   return write_list(disk, store.path() + "/exchange.json", exchanges);
 }
 
-DataSets list_replaceable(const DataSets& sets, const DataSet& planned) {
+Images list_recorded_images(const HomeState& home) {
+  Images images;
+  if (home.previous)
+    for (const ResolvedService& service : home.previous->services) images[service.name] = service.image_id;
+  return images;
+}
+
+// A rollback gives a job a container, but does not run it, so the record of its last run is outdated.
+Images find_data_images(const HomeState& home, const Images& recorded) {
+  Images images;
+  const auto add = [&](const std::string& service) {
+    const Container& run = *home.find_last_run(service);
+    const bool is_current =
+        run.id.empty() ? run.started >= WallTime(Duration(home.ledger.begun)) : run.started != WallTime();
+    images[service] = is_current || !recorded.contains(service) ? run.image_id : recorded.at(service);
+  };
+  for (const auto& [service, containers] : home.containers) add(service);
+  for (const auto& [service, record] : home.last_runs) add(service);
+  return images;
+}
+
+bool is_up(const Container& container) {
+  const std::string health = string_at(container.inspected, {"State", "Health", "Status"});
+  if (container.state == "exited") return int_at(container.inspected, {"State", "ExitCode"}) == 0;
+  return container.is_running() && (health.empty() || health == "healthy");
+}
+
+// A container that keeps crashing is up for a while after each restart.
+static bool may_be_failing(const Container& container, WallTime now) {
+  const Duration trial = int_at(container.inspected, {"RestartCount"}) > 0 ? kTrialAfterRestart
+                                                                           : Duration(HomeService().monitor);
+  if (container.is_active()) return !is_up(container) || now - container.started < trial;
+  return std::ranges::count(kExitCodesOfStop, int_at(container.inspected, {"State", "ExitCode"})) == 0;
+}
+
+// One with a restart policy may have been stopped between two crashes.
+static bool is_stopped(const Container& container) {
+  const std::string policy = string_at(container.inspected, {"HostConfig", "RestartPolicy", "Name"});
+  return !container.is_active() && (policy == "always" || policy == "unless-stopped");
+}
+
+static bool is_awaited(const HomeState& home, const std::string& service) {
+  for (const auto& [name, containers] : home.containers)
+    for (const compose::Dependency& dependency : containers.front().dependencies)
+      if (dependency.service == service && dependency.condition == compose::Condition::kCompleted)
+        return true;
+  return false;
+}
+
+// None of them may fail, and neither an upgraded one nor a database may be stopped or absent.
+bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now) {
+  bool runs = false;
+  for (const auto& [name, id] : set.images) {
+    const bool is_needed =
+        std::ranges::count(set.upgraded, name) + std::ranges::count(set.databases, name) > 0;
+    if (!home.containers.contains(name)) {
+      const bool is_deployed = home.previous && home.previous->find(name);
+      if (is_needed && is_deployed && !is_awaited(home, name)) return false;
+      continue;
+    }
+    for (const Container& container : home.containers.at(name)) {
+      if (may_be_failing(container, now) || (is_needed && is_stopped(container))) return false;
+      runs |= container.is_running();
+    }
+  }
+  return runs;
+}
+
+// An undo marks the checkpoint of its deployment only if it can write, and if a new image has run. So it
+// takes the current release to show that the upgrade after a checkpoint has succeeded.
+DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded) {
+  const auto has_succeeded = [&](const DataSet& set) {
+    const auto is_recorded = [&](const std::string& name) {
+      return !recorded.contains(name) || recorded.at(name) == set.newer_images.at(name);
+    };
+    return set.state == State::kCheckpoint && set.overlaps(planned) &&
+           std::ranges::all_of(set.upgraded, is_recorded);
+  };
+  const auto precedes_failure = [&](const DataSet& set) {
+    if (set.state != State::kCheckpoint) return set.state == State::kBeforeFailure;
+    return !has_succeeded(set) && !(planned.was_working && planned.images == set.images);
+  };
   DataSets replaceable;
   for (const DataSet& set : sets) {
-    const auto is_peer = [&set](const DataSet& other) {
-      return other.state == State::kBeforeFailure && other.images == set.images && other.overlaps(set);
+    if (set.state == State::kSetAside || !set.overlaps(planned)) continue;
+    const auto is_peer = [&](const DataSet& other) {
+      return precedes_failure(other) && other.images == set.images && other.covers(set);
     };
     const auto supersedes = [&](const DataSet& other) { return is_peer(other) && other.was_working; };
     const std::span before(sets.data(), &set), after(&set + 1, sets.data() + sets.size());
+    const bool is_first = std::ranges::none_of(before, is_peer);
     const bool is_last_working = set.was_working && std::ranges::none_of(after, supersedes);
-    const bool is_protected = set.state == State::kBeforeFailure
-                                  ? std::ranges::none_of(before, is_peer) || is_last_working
-                                  : set.state == State::kSetAside;
-    if (!is_protected && set.overlaps(planned)) replaceable.push_back(set);
+    const bool is_overcome = planned.was_working && std::ranges::any_of(after, has_succeeded);
+    if (!precedes_failure(set) || is_overcome || !(is_first || is_last_working)) replaceable.push_back(set);
   }
   return replaceable;
 }
@@ -118,28 +208,16 @@ Result<> remove_data(const Machine& machine, const std::string& project, const s
   return discard_data_sets(machine, store, [&id](const DataSet& set) { return set.id == id; });
 }
 
-bool is_up(const Container& container) {
-  const std::string health = string_at(container.inspected, {"State", "Health", "Status"});
-  if (container.state == "exited") return int_at(container.inspected, {"State", "ExitCode"}) == 0;
-  return container.is_running() && (health.empty() || health == "healthy");
-}
-
 // While a failure lasts, its checkpoint may be the only data that works.
 static Result<> expire_checkpoints(const Machine& machine, const Store& store) {
   if (!machine.disk.exists(store.path() + "/data.json")) return {};
   const Result<Fd> lock = machine.disk.lock(store.path(), LockMode::kExclusiveIfFree);
   TRY(const std::vector<Exchange> exchanges, read_exchanges(machine.disk, store));
   if (!lock || !exchanges.empty()) return {};
-  TRY(const std::vector<Container> containers, machine.engine.list_containers(store.project()));
+  TRY(const HomeState home, survey_home(machine, store, {}));
   return discard_data_sets(machine, store, [&](const DataSet& set) {
-    bool runs = false, is_down = false;
-    for (const Container& container : containers)
-      if (std::ranges::count(set.upgraded, container.service) > 0) {
-        runs |= container.is_running();
-        is_down |= !is_up(container);
-      }
     const bool is_old = machine.now() - WallTime(Duration(set.time)) > kCheckpointLifetime;
-    if (set.state == State::kBeforeFailure) return is_old && runs && !is_down;
+    if (set.state == State::kBeforeFailure) return is_old && has_working_clients(set, home, machine.now());
     return is_old && set.state != State::kSetAside;
   });
 }

@@ -1,10 +1,12 @@
 // The checkpoints of a project, and its data that was set aside. Later releases must keep reading the keys.
 #pragma once
-#include "project/state/store.h"
+#include "project/state/survey.h"
 
 namespace panal::project {
 
 constexpr Duration kCheckpointLifetime = std::chrono::days(7);
+
+using Images = std::map<std::string, std::string>;  // the IDs, by service
 
 struct DataCopy {
   std::string source = {};             // as in Mount
@@ -19,16 +21,17 @@ struct DataSet {
   enum class State {
     kIncomplete,
     kCheckpoint,
-    kBeforeFailure,  // It is the checkpoint of a deployment that has failed, and whose data has stayed.
+    kBeforeFailure,  // The deployment after it has failed, and the live data may be that of its images.
     kSetAside,       // Only a person removes it.
   };
   std::string id = {}, deployment = {};
   State state = State::kIncomplete;
   int64_t time = 0;  // in Unix nanoseconds
   std::vector<DataCopy> copies = {};
-  std::map<std::string, std::string> images = {};        // the IDs with which its clients ran, by service
-  std::map<std::string, std::string> newer_images = {};  // those to which they were upgraded afterwards
-  bool was_working = true;                               // The upgraded ones were up.
+  Images images = {};                      // with which its clients ran
+  Images newer_images = {};                // to which they were upgraded afterwards
+  bool was_working = true;                 // The clients worked on it.
+  std::vector<std::string> replaced = {};  // the IDs of the sets whose place a planned one takes. Not stored.
 
   // These decide the undo of its deployment.
   std::vector<std::string> upgraded = {};   // the clients that get another image, or are new
@@ -37,6 +40,7 @@ struct DataSet {
   bool must_stay = false;                   // It lacks a database, or one of the others has run since.
 
   bool overlaps(const DataSet& other) const;
+  bool covers(const DataSet& other) const;
   uint64_t count_bytes() const;
   std::vector<std::string> list_paths() const;
 };
@@ -53,9 +57,15 @@ Result<> write_data_sets(Disk& disk, const Store& store, const DataSets& sets);
 Result<std::vector<Exchange>> read_exchanges(const Disk& disk, const Store& store);
 Result<> write_exchanges(Disk& disk, const Store& store, const std::vector<Exchange>& exchanges);
 
-// Returns the sets whose place a planned checkpoint takes. Of the checkpoints before a series of failures,
-// the first stays, and so does the last one on which the services have worked.
-DataSets list_replaceable(const DataSets& sets, const DataSet& planned);
+// Returns the images of the home's current release.
+Images list_recorded_images(const HomeState& home);
+// Returns the images to which the live data belongs. They are the `recorded` ones unless others have run.
+Images find_data_images(const HomeState& home, const Images& recorded);
+// Whether the set's clients show that they work on the live data.
+bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now);
+// Returns the sets whose place a planned checkpoint takes. Until an upgrade succeeds, two of those with the
+// same images stay: the first one before a failure, and the last one on which the clients have worked.
+DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded);
 // The caller holds the store's lock.
 Result<> discard_data_sets(const Machine& machine, const Store& store,
                            const std::function<bool(const DataSet&)>& is_selected);

@@ -8,9 +8,6 @@
 
 namespace panal::upgrade_sim {
 
-// One is from before a failure.
-static constexpr int kMaxCheckpoints = 2;
-
 DataChecker::DataChecker(World& world, const Layout& layout, Programs& programs)
     : world_(world), layout_(layout), programs_(programs) {
   programs.on_start = std::bind_front(&DataChecker::check_start, this);
@@ -45,7 +42,7 @@ void DataChecker::read_transfers() {
     const Store& store = layout_.stores.at(name);
     world_.expect(store.exclusion != Store::Exclusion::kLabel,
                   "a label excludes " + from + ", which has gone to " + to);
-    batches_.back().insert(name);
+    batches_.back().stores.insert(name);
     departures_[file] = {name, batches_.size() - 1};
     if (is_copy) {
       copies_.insert(file);
@@ -77,7 +74,7 @@ void DataChecker::check_start(const SimContainer& container) {
 // it.
 void DataChecker::check_mixture(const std::string& store, const Departure& departure) {
   const Rows own = read_rows(store);
-  for (const std::string& other : batches_.at(departure.batch)) {
+  for (const std::string& other : batches_.at(departure.batch).stores) {
     const Rows others = read_rows(other);
     for (size_t number = 0; number < programs_.rows.size(); ++number) {
       const std::vector<std::string>& stores = programs_.rows[number].stores;
@@ -95,7 +92,8 @@ void DataChecker::begin_command(Rewind rewind) {
   // An unfinished exchange belongs to the command that has begun it.
   if (!has_unfinished_exchange(world_)) rewind_ = Rewind::kForbidden;
   rewind_ = std::max(rewind_, rewind);
-  batches_.emplace_back();
+  Batch& batch = batches_.emplace_back();
+  for (const SimContainer& container : world_.engine.containers) batch.images.insert(container.image.id);
 }
 
 void DataChecker::check_acknowledged_rows() {
@@ -128,11 +126,13 @@ void DataChecker::check_copies() {
     world_.expect(present.contains(file) && file->content == content,
                   "data of " + departures_.at(file).store + " that was set aside is gone or has changed");
   std::erase_if(copies_, [&present](const InodePtr& file) { return !present.contains(file); });
-  std::map<std::string, size_t> counts;
-  for (const InodePtr& file : copies_) ++counts[departures_.at(file).store];
-  for (const auto& [store, count] : counts)
-    world_.expect(count <= kMaxCheckpoints * layout_.stores.at(store).list_files().size(),
+  std::map<std::pair<std::string, Batch>, size_t> counts;
+  for (const InodePtr& file : copies_) {
+    const auto& [store, batch] = departures_.at(file);
+    const size_t limit = (has_setback_ ? 3 : 1) * layout_.stores.at(store).list_files().size();
+    world_.expect(++counts[{store, has_setback_ ? batches_.at(batch) : Batch()}] <= limit,
                   "copies of " + store + " pile up");
+  }
 }
 
 void DataChecker::end_command() {

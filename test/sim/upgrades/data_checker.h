@@ -4,7 +4,8 @@
 // - What was set aside stays as it is, until it returns or a person removes it.
 // - No container starts on a torn copy, or on a mixture of stores that were copied together.
 // - No data moves while a container that mounts it runs, and what a label excludes is never touched.
-// - A store has at most two checkpoints, and none after their lifetime. The list has all other copies.
+// - A store has one checkpoint. Each release from which an upgrade has failed may add two. None outlives its
+//   lifetime while its services work, and the list has all other copies.
 #pragma once
 #include "project/state/data_sets.h"
 #include "sim/upgrades/programs.h"
@@ -23,6 +24,8 @@ class DataChecker {
   void read_transfers();
   enum class Rewind { kForbidden, kRequested };
   void begin_command(Rewind rewind);
+  // The command is a rollback, or has failed.
+  void note_setback() { has_setback_ = true; }
   void end_command();
   // Precedes the removal of a set.
   void note_removal(const project::DataSet& set);
@@ -34,10 +37,15 @@ class DataChecker {
   // Returns the acknowledged rows below a number that are not live.
   StoredRows list_missing_rows(size_t end) const;
   // The stores that the current command has copied or set aside.
-  const std::set<std::string>& taken_stores() const { return batches_.back(); }
+  const std::set<std::string>& taken_stores() const { return batches_.back().stores; }
 
  private:
   using Rows = std::set<size_t>;
+  // The stores that one command has taken, and the images that ran before it.
+  struct Batch {
+    std::set<std::string> stores = {}, images = {};
+    auto operator<=>(const Batch&) const = default;
+  };
   struct Departure {
     std::string store;
     size_t batch;
@@ -54,12 +62,13 @@ class DataChecker {
   World& world_;
   const Layout& layout_;
   const Programs& programs_;
-  std::vector<std::set<std::string>> batches_{1};  // the stores that each command has taken
+  std::vector<Batch> batches_{1};
   std::map<InodePtr, Departure> departures_;   // of the files that have not been live since a command's end
   std::set<InodePtr> copies_;                  // those of them that were copied
   std::map<InodePtr, std::string> set_aside_;  // the others, with their content
   StoredRows absent_;                          // the rows that the stores have lacked after a command
   Rows split_;                                 // those that only some of their stores have had then
+  bool has_setback_ = false;
   Rewind rewind_ = Rewind::kForbidden;
 };
 

@@ -32,9 +32,10 @@ bool Person::is_covered(const std::string& name) const {
          (shared.empty() || !is_within(layout_.stores.at(shared).path, store.path));
 }
 
-bool Person::are_migrations_covered(size_t first_row) const {
-  return std::ranges::all_of(std::span(programs_.rows).subspan(first_row), [this](const Row& row) {
-    return row.schema == 0 || std::ranges::all_of(row.stores, std::bind_front(&Person::is_covered, this));
+bool Person::have_migrated_only(size_t first_row,
+                                const std::function<bool(const std::string&)>& has_store) const {
+  return std::ranges::all_of(std::span(programs_.rows).subspan(first_row), [&has_store](const Row& row) {
+    return row.schema == 0 || std::ranges::all_of(row.stores, has_store);
   });
 }
 
@@ -59,12 +60,17 @@ Outcome Person::send(const DeployCommand& command) {
   const bool has_worked = works();
   begin_command(command.returns_data ? DataChecker::Rewind::kRequested : DataChecker::Rewind::kForbidden);
   Outcome outcome = lifetime_sim::send(world_, leader_, command);
+  if (command.target || outcome.ending > Ending::kSucceeded) checker_.note_setback();
   checker_.end_command();
 
   const DataOutcome& data = outcome.data;
   const std::string kind = !command.target        ? "deployment"
                            : command.returns_data ? "rollback with data"
                                                   : "rollback";
+  for (const auto& [project, set] :
+       project::list_data(world_.machine()).value_or(std::vector<project::ListedData>()))
+    world_.note(fmt::format("  has {:.4} {} of deployment {} {}{}", set.id, name_of(set.state),
+                            set.deployment, set.list_paths(), set.was_working ? "" : ", which did not work"));
   world_.note(fmt::format("  {}; with data {}, without {}, staying {}; down: {}", name_of(outcome.ending),
                           data.with_data, data.without_data, data.staying,
                           leader_.list_down(leader_.current())));
@@ -166,8 +172,12 @@ void Person::deploy() {
     failure_ = {outcome.plan.present.value_or(base), families};
   else if (!is_retry)
     failure_.reset();
-  if (command.skips_checkpoint || !are_migrations_covered(first_row)) failure_.reset();
+  if (command.skips_checkpoint || !have_migrated_only(first_row, std::bind_front(&Person::is_covered, this)))
+    failure_.reset();
   if (works() && !has_data_stayed) failure_.reset();
+  // The history may be short.
+  if (failure_ && std::ranges::count(leader_.revisions(), failure_->base.content, &HomeRelease::content) == 0)
+    failure_.reset();
   if (!failure_) return;
   failure_->is_undo_unfinished |= outcome.undo_error.has_value();
   failure_->was_retried = !has_worked;
@@ -202,10 +212,8 @@ Outcome Person::roll_back(const HomeRelease& target, bool returns_data) {
   if (outcome.ending == Ending::kRefused) return outcome;
   failure_.reset();
   // A rollback takes no checkpoint.
-  const auto is_migration = [](const Row& row) { return row.schema > 0; };
-  if (!was_current || faults_.has_failed ||
-      std::ranges::any_of(std::span(programs_.rows).subspan(first_row), is_migration))
-    return outcome;
+  const bool has_migrated = !have_migrated_only(first_row, [](const std::string&) { return false; });
+  if (!was_current || faults_.has_failed || has_migrated) return outcome;
   for (const std::string& name : leader_.list_down(newer))
     if (has_data(*newer.find(name)) && target.find(name) && target.find(name)->replicas > 0)
       world_.expect(false, "the rollback has left " + name + " down");
@@ -231,7 +239,8 @@ void Person::roll_back_and_forth() {
   const auto missing = checker_.list_missing_rows(first_row);
   const Outcome outcome = roll_back(target, returns_data);
   if (!was_current || !returns_data || outcome.ending != Ending::kSucceeded) return;
-  if (!are_migrations_covered(first_row) || random_.chance(0.4)) return;
+  const auto is_taken = [this](const std::string& store) { return checker_.taken_stores().contains(store); };
+  if (!have_migrated_only(first_row, is_taken) || random_.chance(0.4)) return;
 
   programs_.run_for(1min);
   world_.count("a person goes forward to data that was set aside");
@@ -305,7 +314,11 @@ void Person::let_checkpoints_expire() {
   checker_.end_command();
   if (has_unfinished_exchange(world_)) return;
   checker_.check_leaks();
-  if (works()) checker_.check_expiry();
+  // The checkpoint from before a failure stays until its services work.
+  const auto is_up = [this](const auto& entry) {
+    return entry.second.role == Role::kJob || programs_.works(entry.first);
+  };
+  if (runs_current_release() && std::ranges::all_of(layout_.services, is_up)) checker_.check_expiry();
 }
 
 void Person::step() {

@@ -31,7 +31,7 @@ class Person {
   bool works() const;
   bool runs_current_release() const;
   bool is_covered(const std::string& store) const;
-  bool are_migrations_covered(size_t first_row) const;
+  bool have_migrated_only(size_t first_row, const std::function<bool(const std::string&)>& has_store) const;
   std::set<std::string> list_families() const;
   std::set<std::string> list_upgraded_families() const;
   void begin_command(DataChecker::Rewind rewind);
