@@ -26,4 +26,15 @@ TEST_CASE("listening ports are parsed from the socket tables in /proc") {
   CHECK(listening_ports("0:\n1: x 0A\n2: :zz 0:0 0A\n3: 0:FFFFF 0:0 0A\n: : : :\n").empty());
 }
 
+TEST_CASE("the TCP table leaves out the listeners on loopback and the connections from it") {
+  const TcpTable table = parse_tcp_table(
+      "   0: 00000000:0050 00000000:0000 0A 0:0 0:0 0     0        0 11 1\n"
+      "   1: 0100007F:0051 00000000:0000 0A 0:0 0:0 0     0        0 12 1\n"
+      "   2: 0100007F:0050 0100007F:C001 01 0:0 0:0 0     0        0 13 1\n"
+      "   3: 0701000A:0052 0801000A:C001 01 0:0 0:0 0     0        0 14 1\n"
+      "   4: 0701000A:0053 0801000A:C002 06 0:0 0:0 0     0        0 0 1\n");
+  CHECK(table.listeners == std::map<uint64_t, uint16_t>{{11, 80}});
+  CHECK(table.connected_ports == std::set<uint16_t>{82});
+}
+
 }  // namespace panal

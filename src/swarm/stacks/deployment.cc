@@ -99,6 +99,10 @@ Result<Command> cancel_deployment(const Context& context, const std::string& sta
         "the job " + job + " is running, and a rollback may interrupt it: wait for it, or add --force");
   Command command = fail_deployment(context, stack, deployment, {std::move(reason)});
   command.transition->stops_jobs = jobs == RunningJobs::kStop;
+  // The undo does not wait for a first start.
+  HomeProgress progress = deployment.home;
+  for (auto& [name, verdict] : progress.verdicts) verdict.is_first_start = false;
+  if (progress != deployment.home) command.transition->home = std::move(progress);
   return command;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "swarm/stacks/first_start.h"
 #include "swarm/transport.h"
 
 namespace panal::stacks {
@@ -173,7 +174,8 @@ HomeRequest make_home_request(const Store& store, const StackHistory& history,
                       .node_id = node.meta.id,
                       .run = name_open_run(deployment),
                       .swarm_id = store.cluster.meta.id,
-                      .index = store.index};
+                      .index = store.index,
+                      .first_starts = list_first_starts(history, deployment)};
   if (const HomeRun* run = deployment.home.open_run())
     request.order = make_home_order(history, deployment, *run);
   return request;

@@ -1,12 +1,17 @@
 #include "swarm/stacks/home_progress.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "swarm/stacks/first_start.h"
 #include "swarm/verdict/container_verdict.h"
 
 namespace panal::stacks {
 
 namespace {
+
+constexpr const char* kMayBeMigrating = "; waiting, because it may be migrating its data";
 
 using Containers = std::vector<HomeContainer>;
 using PriorCondition = PriorService::Condition;
@@ -36,11 +41,18 @@ HomeState to_state(const Judgment& judgment) {
                                                  : kStarting;
 }
 
+Evidence::Stage note(std::optional<Evidence::Finding>& finding, std::string text,
+                     Awaiting awaiting = Awaiting::kProgress) {
+  if (!finding || awaiting < finding->awaiting) finding = {.text = std::move(text), .awaiting = awaiting};
+  return Evidence::Stage::kNone;
+}
+
 class HomeObserver {
  public:
   HomeObserver(const StackHistory& history, const StackDeployment& deployment, const HomeResponse& response,
                WallTime now)
-      : deployment_(deployment),
+      : history_(history),
+        deployment_(deployment),
         response_(response),
         current_(history.current_home()),
         newer_(find_newer_home(history, deployment)),
@@ -97,15 +109,30 @@ class HomeObserver {
     });
   }
 
+  std::optional<FirstStart> find_first_start(const HomeContainer& container) const {
+    if (!gets_new_image(history_, deployment_, container.facts.service)) return std::nullopt;
+    return FirstStart(history_, deployment_, response_, container, now_);
+  }
+
   // Only a port that the service requires can fail it.
-  void read_ports(const ContainerFacts& facts, Evidence& seen) const {
+  Evidence::Stage read_ports(const HomeContainer& container, Evidence::Stage stage, Evidence& seen) const {
+    const ContainerFacts& facts = container.facts;
     const auto to_set = [](const auto& ports) { return std::set(ports.begin(), ports.end()); };
     const PortUse use{to_set(facts.published_ports), to_set(facts.routed_ports),
                       to_set(find_prior_service(progress_, facts.service).ports),
                       facts.publishes_other_protocols};
     const std::optional<PortFault> fault = find_port_fault(use, *facts.listeners);
-    if (!fault || seen.ports.is_failing()) return;
-    if (fault->is_suspect || !use.routed.empty()) seen.ports = {.fault = fault, .routes = {facts.service}};
+    if (!fault || (!fault->is_suspect && use.routed.empty())) return stage;
+
+    const std::optional<FirstStart> first_start = find_first_start(container);
+    const std::string cause = describe_port_fault(*fault, seen.noun);
+    if (first_start && first_start->may_be_migrating()) return note(seen.wait, cause + kMayBeMigrating);
+    const bool was_served = std::ranges::find_first_of(fault->closed, use.served) != fault->closed.end();
+    if (first_start && was_served && first_start->hangs())
+      return note(seen.fault,
+                  fmt::format("{}, and it has written nothing for {} seconds", cause, kWriteSilence.count()));
+    if (!seen.ports.is_failing()) seen.ports = {.fault = fault, .routes = {facts.service}};
+    return stage;
   }
 
   Evidence::Stage read_container(const HomeService& service, const HomeContainer& container,
@@ -113,11 +140,6 @@ class HomeObserver {
     using enum ContainerStatus;
     using Stage = Evidence::Stage;
     const ContainerFacts& facts = container.facts;
-    const auto note = [](std::optional<Evidence::Finding>& finding, std::string text,
-                         Awaiting awaiting = Awaiting::kProgress) {
-      if (!finding || awaiting < finding->awaiting) finding = {.text = std::move(text), .awaiting = awaiting};
-      return Stage::kNone;
-    };
     const std::string exit = "exited with code " + std::to_string(facts.exit_code) +
                              (facts.is_out_of_memory ? " (out of memory)" : "");
     if (facts.status == kExited)
@@ -126,8 +148,17 @@ class HomeObserver {
       return note(seen.fault, "its container cannot start: " + facts.start_error);
     if (facts.status == kStopped)
       return container.is_up ? note(seen.wait, "stopping") : note(seen.fault, "its container is not running");
-    if (facts.status == kPaused) return note(seen.fault, "its container is paused");
-    if (facts.status == kUnhealthy) return note(seen.fault, "its health check fails");
+    // An open run may have paused it for a checkpoint.
+    if (facts.status == kPaused)
+      return note(progress_.open_run() ? seen.wait : seen.fault, "its container is paused",
+                  Awaiting::kRecovery);
+    if (facts.status == kUnhealthy) {
+      const std::optional<FirstStart> first_start = find_first_start(container);
+      const std::string cause = "its health check fails";
+      return first_start && first_start->may_be_migrating(Duration(container.probe_age))
+                 ? note(seen.wait, cause + kMayBeMigrating)
+                 : note(seen.fault, cause);
+    }
     if (facts.network_loss != NetworkLoss::kNone)
       return note(seen.fault, judge_container_facts(facts).message);
     if (!container.is_up && container.restarts >= kMaxEarlyExits && !may_wait_for_another(service))
@@ -139,8 +170,24 @@ class HomeObserver {
 
     seen.is_running = true;
     if (facts.status != kRunning) return note(seen.wait, "waiting for its health check");
-    if (facts.listeners && !service.must_complete) read_ports(facts, seen);
-    return is_young ? Stage::kStarted : Stage::kServing;
+    const Stage stage = is_young ? Stage::kStarted : Stage::kServing;
+    return facts.listeners && !service.must_complete ? read_ports(container, stage, seen) : stage;
+  }
+
+  bool stays_first_start(const std::string& service, const HomeRun& run, const Judgment& judgment) {
+    if (!is_first_start(history_, deployment_, service)) return false;
+    const auto has_begun = [this](const HomeContainer& container) {
+      return find_first_start(container)->has_begun();
+    };
+    const auto is_earlier = [&](const HomeContainer& container) {
+      return container.is_up && !has_begun(container);
+    };
+    const Containers& containers = containers_[service];
+    if (run.has_ended()) return judgment.is_open() && std::ranges::none_of(containers, is_earlier);
+    // The run may have yet to start some of them.
+    const bool have_all_begun = containers.size() >= current_->release.find(service)->replicas &&
+                                std::ranges::all_of(containers, has_begun);
+    return judgment.is_open() || !have_all_begun;
   }
 
   HomeVerdict observe_service(const HomeService& service, const HomeRun& run) {
@@ -156,11 +203,15 @@ class HomeObserver {
     const Goal goal = has_run && !is_one_time ? Goal::kServe : Goal::kServeOrFinish;
     const Judgment judgment = judge(seen, service.must_complete ? Goal::kFinish : goal);
     HomeVerdict verdict{to_state(judgment), judgment.has_finished ? "finished" : judgment.status};
+    verdict.is_first_start = stays_first_start(service.name, run, judgment);
 
     // Until the run ends, the containers may still be those of another release.
-    if (!run.has_ended())
-      return verdict.state == kJob || verdict.state == kStarting ? verdict
-                                                                 : HomeVerdict{kWaiting, "starting"};
+    if (!run.has_ended()) {
+      if (verdict.state == kJob) return verdict;
+      if (!response_.activity.empty()) return {kStarting, response_.activity, {}, verdict.is_first_start};
+      return verdict.state == kStarting ? verdict
+                                        : HomeVerdict{kWaiting, "starting", {}, verdict.is_first_start};
+    }
     const bool is_restored = run.action == HomeAction::kRestore;
     if (is_restored && is_one_time) {
       verdict = {kFinished, "not run again"};
@@ -175,6 +226,7 @@ class HomeObserver {
     return verdict;
   }
 
+  const StackHistory& history_;
   const StackDeployment& deployment_;
   const HomeResponse& response_;
   const RecordedHome* const current_;
@@ -195,8 +247,11 @@ HomeObservation observe_home(const StackHistory& history, const StackDeployment&
 HomeProgress observe_silent_home(const StackHistory& history, const StackDeployment& deployment,
                                  HomeSilence silence) {
   HomeProgress progress = deployment.home;
+  const bool has_failed = deployment.state == DeploymentState::kFailed;
   for (auto& [name, verdict] : progress.verdicts) {
-    const bool may_still_run = verdict.state == HomeState::kJob && silence == HomeSilence::kTransient;
+    const bool is_awaited =
+        verdict.state == HomeState::kJob || (has_failed && is_first_start_running(verdict));
+    const bool may_still_run = is_awaited && silence == HomeSilence::kTransient;
     if (verdict.state == HomeState::kFailed || may_still_run) continue;
     verdict.state = HomeState::kWaiting;
     verdict.status = "the server " + history.home->hostname + " does not respond";

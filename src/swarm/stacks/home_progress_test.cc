@@ -1,5 +1,6 @@
 #include "swarm/stacks/home_progress.h"
 
+#include "swarm/stacks/first_start.h"
 #include "swarm/stacks/stack_cluster_test.h"
 
 namespace panal::test {
@@ -38,6 +39,31 @@ struct JudgedHome {
   StackDeployment deployment;
   stacks::HomeContainer container;
   std::vector<stacks::HomeContainer> others;
+};
+
+// The deployment has given "web", which uses "db", another image.
+struct UpgradedHome : JudgedHome {
+  UpgradedHome() {
+    history.home_releases = {
+        {.release = {.services = {{.name = "web", .image_id = "old"}}},
+         .first_revision = 1,
+         .last_revision = 1},
+        {.release = {.services = {{.name = "web", .image_id = "new", .uses = {"db"}}}}, .first_revision = 2}};
+    deployment.base_revision = 1;
+    deployment.started = now - 2h;
+    (*deployment.home.prior)["web"] = {PriorService::Condition::kRunning, {80}};
+    others.push_back({.is_up = true, .uptime = Duration(24h).count(), .idle_time = Duration(1h).count()});
+    others.back().facts.service = "db";
+  }
+
+  void close_port() {
+    set(ContainerStatus::kRunning, 10min);
+    container.facts.published_ports = {80};
+    container.facts.listeners.emplace();
+  }
+  void set_idle(Duration time) { container.idle_time = time.count(); }
+  // Stores the progress, as the leader does.
+  HomeVerdict step() { return (deployment.home = observe()).verdicts.at("web"); }
 };
 
 }  // namespace
@@ -194,6 +220,133 @@ TEST_CASE("home progress: a silent home keeps its failures, and its jobs until t
   verdicts =
       stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kLasting).verdicts;
   CHECK(verdicts.at("job").state == HomeState::kWaiting);
+}
+
+TEST_CASE("home progress: a new image may be unhealthy or closed while it or its database writes") {
+  for (const bool has_health_check : {true, false}) {
+    CAPTURE(has_health_check);
+    UpgradedHome home;
+    home.close_port();
+    home.container.facts.listeners->uptime = Uptime::kLong;
+    if (has_health_check) home.set(ContainerStatus::kUnhealthy, 10min);
+    home.set_idle(29s);
+    const HomeVerdict verdict = home.step();
+    CHECK(verdict.state == HomeState::kStarting);
+    CHECK(verdict.is_first_start);
+    CHECK(verdict.status.ends_with("it may be migrating its data"));
+
+    home.set_idle(30s);
+    CHECK(home.state() == HomeState::kFailed);
+    home.others.back().idle_time = 0;
+    CHECK(home.state() == HomeState::kStarting);
+    home.container.uptime = Duration(30min).count();
+    CHECK(home.state() == HomeState::kFailed);
+    home.deployment.plan.timeout_seconds = 3h / 1s;
+    CHECK(home.state() == HomeState::kStarting);
+    home.service().uses.clear();
+    CHECK(home.state() == HomeState::kFailed);
+  }
+}
+
+TEST_CASE("home progress: only a health check after the silence fails a new image") {
+  UpgradedHome home;
+  home.set(ContainerStatus::kUnhealthy, 10min);
+  home.set_idle(50s);
+  home.container.probe_age = Duration(55s).count();
+  CHECK(home.state() == HomeState::kStarting);
+  home.container.probe_age = Duration(1s).count();
+  CHECK(home.state() == HomeState::kFailed);
+}
+
+TEST_CASE("home progress: a new image that hangs with its earlier port closed fails after half a minute") {
+  UpgradedHome home;
+  home.close_port();
+  CHECK(home.state() == HomeState::kWaiting);  // Its writes are unknown.
+  home.set_idle(30s);
+  home.container.is_busy = true;
+  CHECK(home.step().state == HomeState::kWaiting);
+  home.container.is_busy = false;
+  CHECK(home.step().state == HomeState::kFailed);
+  CHECK(home.step().status == "nothing listens on port 80, and it has written nothing for 30 seconds");
+}
+
+TEST_CASE("home progress: writes excuse only the first start of a new image") {
+  UpgradedHome home;
+  home.set_idle(0s);
+  SUBCASE("it has worked") {
+    home.set(ContainerStatus::kRunning, 1min);
+    CHECK_FALSE(home.step().is_first_start);
+  }
+  SUBCASE("its image is the same") { home.service().image_id = "old"; }
+  SUBCASE("the container is the earlier one") { home.history.home_releases.front().containers = {"1"}; }
+  SUBCASE("it is a rollback") { home.deployment.plan.restored_revision = 1; }
+  home.set(ContainerStatus::kUnhealthy, 2min);
+  const HomeVerdict verdict = home.step();
+  CHECK(verdict.state == HomeState::kFailed);
+  CHECK_FALSE(verdict.is_first_start);
+}
+
+TEST_CASE("home progress: an open run waits for an unhealthy dependency until its writes end") {
+  UpgradedHome home;
+  home.run().ended = {};
+  const auto is_awaited = [&home] {
+    return !stacks::list_first_starts(home.history, home.deployment).empty();
+  };
+  CHECK(is_awaited());
+  home.set(ContainerStatus::kRunning, 24h);
+  home.step();
+  home.set(ContainerStatus::kStopped);
+  home.step();
+  home.set(ContainerStatus::kUnhealthy, 10min);
+  home.set_idle(1s);
+  CHECK(home.step().state == HomeState::kStarting);
+  CHECK(is_awaited());
+  home.set_idle(30s);
+  home.step();
+  CHECK_FALSE(is_awaited());
+}
+
+TEST_CASE("home progress: an undo waits for the verdict of a first start") {
+  UpgradedHome home;
+  const auto is_awaited = [&home] { return stacks::awaits_first_start(home.deployment, home.now); };
+  home.set(ContainerStatus::kStarting, 1s);
+  home.step();
+  home.deployment.state = DeploymentState::kFailed;
+  home.deployment.state_changed = home.now;
+  home.set(ContainerStatus::kRunning, 2s);
+  home.step();
+  home.deployment.home =
+      stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kTransient);
+  CHECK(is_awaited());
+
+  SUBCASE("it works") {
+    home.set(ContainerStatus::kRunning, 5s);
+    home.step();
+  }
+  SUBCASE("the limit passes") { home.now += stacks::kFirstStartLimit; }
+  SUBCASE("the timeout passes") { home.deployment.plan.timeout_seconds = 60; }
+  SUBCASE("the home is down") {
+    home.deployment.home =
+        stacks::observe_silent_home(home.history, home.deployment, stacks::HomeSilence::kLasting);
+  }
+  SUBCASE("a user cancels") {
+    home.deployment.home.verdicts.at("web").is_first_start = false;
+    home.step();
+  }
+  CHECK_FALSE(is_awaited());
+}
+
+TEST_CASE("home progress: the activity of an open run is progress") {
+  JudgedHome home;
+  home.set(ContainerStatus::kRunning, 1h);
+  const stacks::HomeResponse response{.containers = {home.container}, .activity = "copying"};
+  const auto verdict = [&] {
+    return stacks::observe_home(home.history, home.deployment, response, home.now)
+        .progress.verdicts.at("web");
+  };
+  CHECK(verdict().state == HomeState::kServing);
+  home.run().ended = {};
+  CHECK(verdict() == HomeVerdict{HomeState::kStarting, "copying"});
 }
 
 TEST_CASE("home progress: the first response records how the services were doing") {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "swarm/stacks/deployment.h"
+#include "swarm/stacks/first_start.h"
 #include "swarm/stacks/home_progress.h"
 
 namespace panal::stacks {
@@ -24,7 +25,8 @@ std::optional<Command> HomeTurn::observe() {
   const Store& store = input_.context.store;
   const Node* node = find_home_node(store, *history.home);
   const Result<HomeResponse> absence = fail(Code::kNotFound, "it is no longer in the swarm");
-  const std::string key = fmt::format("{}/{}/{}", deployment_.id, deployment_.home.runs.size(), is_awaited());
+  const std::string key = fmt::format("{}/{}/{}/{}", deployment_.id, deployment_.home.runs.size(),
+                                      is_awaited(), join(list_first_starts(history, deployment_), ","));
   const Result<HomeResponse>* response =
       node ? input_.poll_home(*node, history.meta.id, key,
                               [&] { return make_home_request(store, history, deployment_, *node); })

@@ -9,6 +9,7 @@
 #include "swarm/orchestrator/spec_change.h"
 #include "swarm/spec/policies.h"
 #include "swarm/stacks/deployment.h"
+#include "swarm/stacks/first_start.h"
 #include "swarm/stacks/going_back.h"
 #include "swarm/stacks/home.h"
 #include "swarm/stacks/judge.h"
@@ -286,8 +287,9 @@ Command begin_undo(const Context& context, const StackHistory& history, const Au
                    awaits_output ? kFailureLogTimeout : kFailureLogGrace))
     return {};
   DeploymentUndo undo(context, history, authorize);
-  if (deployment.stops_jobs || name_running_job(context.store, history, context.now).empty())
-    return undo.undo_all();
+  const bool must_wait = awaits_first_start(deployment, context.now) ||
+                         !name_running_job(context.store, history, context.now).empty();
+  if (deployment.stops_jobs || !must_wait) return undo.undo_all();
   return deployment.has_plan() ? undo.undo_failed_service() : Command();
 }
 

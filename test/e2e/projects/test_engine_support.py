@@ -1,4 +1,4 @@
-"""What the engine provides for deployments: the last run of a service, shared namespaces and the release of images."""
+"""What the engine provides for deployments: the last run of a service, shared namespaces, checkpoints and the release of images."""
 
 import json
 import os
@@ -6,6 +6,8 @@ import urllib.parse
 
 from case import EngineCase, OwnHostCase
 from projects.fixture import PROJECT_LABEL, Copy, service
+from projects.pause import Pause
+from talk import until
 
 QUIET = ("--stop-timeout", "0", "alpine", "sleep", "999")
 
@@ -77,6 +79,73 @@ class RejoinTest(EngineCase):
         script = "cat /etc/hostname /etc/hosts /etc/resolv.conf; hostname; for kind in net pid ipc; do readlink /proc/self/ns/$kind; done"
         self.assertEqual(self.host.exec("app", "sh", "-c", script).check().out, self.host.exec("new", "sh", "-c", script).check().out)
         self.host.exec("app", "test", "-e", "/kept").check()
+
+
+class CheckpointSupportTest(OwnHostCase):
+    def states(self, *names):
+        return [self.host.inspect(name)["State"]["Status"] for name in names]
+
+    def test_a_pause_lasts_as_long_as_its_connection(self):
+        for name in ("db", "paused"):
+            self.docker("run", "-d", "--name", name, *QUIET).check()
+        self.docker("create", "--name", "stopped", *QUIET).check()
+        self.docker("pause", "paused").check()
+        with Pause(self.host, "db", "paused", "stopped", "removed") as pause:
+            self.assertEqual(self.states("db", "paused"), ["paused", "paused"])
+            start = self.host.stream("start", "stopped")
+            self.docker("run", "--rm", "alpine", "true").check()
+            self.assertEqual(self.states("stopped"), ["created"])
+            self.assertEqual(pause.end(), "")
+        start.finish()
+        self.assertEqual(self.states("db", "paused", "stopped"), ["running", "paused", "running"])
+
+        with Pause(self.host, "db"):
+            pass
+        until(lambda: self.states("db") == ["running"], "the end of the client resumes it")
+        with Pause(self.host, "db", seconds=0.1) as pause:
+            until(lambda: self.states("db") == ["running"], "the deadline resumes it")
+            self.assertIsNone(pause.end())
+        with Pause(self.host, "db", "paused") as pause:
+            self.host.kill9()
+            self.assertIsNone(pause.end())
+        self.host.start()
+        self.assertEqual(self.states("db", "paused"), ["running", "paused"])
+
+        with Pause(self.host, "db") as pause:
+            self.docker("unpause", "db").check()
+            self.docker("pause", "db").check()
+            self.assertEqual(pause.end(), "container db has not stayed paused")
+        self.assertEqual(self.states("db"), ["paused"])
+
+    def test_no_container_starts_during_an_exchange(self):
+        self.docker("run", "-d", "--name", "db", "--restart", "always", *labels("shop", "db"), *QUIET).check()
+        os.makedirs(state := os.path.join(self.host.data_root, "project-state/shop"))
+        with open(state + "/exchange.json", "w"):
+            pass
+        self.host.power_off()
+        self.host.power_on()
+        self.host.start()
+        message = "an exchange of the data of project shop is unfinished"
+        until(lambda: message in self.host.inspect("db")["State"]["Error"], "the restart is refused")
+        self.assertFails(self.docker("run", "--rm", *labels("shop", "db", "True"), "alpine", "true"), message, code=125)
+        self.docker("run", "--rm", *labels("blog", "db"), "alpine", "true").check()
+        os.remove(state + "/exchange.json")
+        self.docker("start", "db").check()
+
+    def test_the_writers_of_a_path_are_listed(self):
+        os.makedirs(self.host.path("/srv/data/inner"))
+        os.symlink("data", self.host.path("/srv/link"))
+        self.docker("volume", "create", "-o", "type=none", "-o", "o=bind", "-o", "device=/srv/data", "bound").check()
+        mounts = {"at": "/srv/data:/d", "below": "/srv/data/inner:/d", "linked": "/srv/link:/d", "bound": "bound:/d", "volume": "plain:/d",
+                  "above": "/srv:/d", "beside": "/srv/database:/d", "reader": "/srv/data:/d:ro"}
+        for name, mount in mounts.items():
+            self.docker("create", "--name", name, "-v", mount, "alpine").check()
+
+        def writers(*paths):
+            query = urllib.parse.quote(json.dumps({"panal.writes": paths}))
+            return {c["Names"][0][1:] for c in self.host.api("GET", f"/containers/json?all=1&filters={query}").expect().json}
+        self.assertEqual(writers("/srv/data"), {"at", "below", "linked", "bound"})
+        self.assertEqual(writers("/srv/data/inner/", self.host.inspect("plain", "volume")["Mountpoint"]), {"below", "volume"})
 
 
 class ReleaseTest(OwnHostCase):

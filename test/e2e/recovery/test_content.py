@@ -12,6 +12,7 @@ import time
 import unittest
 
 import cluster
+from projects.pause import Pause
 from recovery.base import RecoveryCase, prevent_local_copy
 from recovery.offsite import CURRENT_PROGRAMS, HAS_CURRENT_PROGRAMS
 from recovery.rest_server import RestServer
@@ -142,6 +143,14 @@ class CommandsDuringBackupTest(ContentCase):
         self.back_up_until("pause", "paused").set()
         self.cluster.host(1).api("POST", "/containers/db/exec", {"Cmd": ["true"]}).expect(201)
 
+    def test_a_checkpoint_waits_for_the_pause(self):
+        released = self.back_up_until("pause", "paused")
+        request = Pause(self.cluster.host(1), "db")
+        released.set()
+        with request as pause:
+            self.wait(lambda: self.status()["State"]["Last"]["ID"], "the backup ends")
+            self.assertEqual((self.state(), self.pauses(), pause.end()), ("paused", ["db", "db"], ""))
+
     def test_a_prune_spares_a_stopped_container_and_a_stop_lasts(self):
         released = self.back_up_until("stop", "exited")
         self.panal("container", "prune", "-f").check()
@@ -152,6 +161,17 @@ class CommandsDuringBackupTest(ContentCase):
 
 
 class BindTest(ContentCase):
+    def test_checkpoints_are_not_backed_up_and_stay_in_a_restore(self):
+        host = self.cluster.host(1)
+        mount = os.path.dirname(host.data_root) + "/disk"
+        os.makedirs(host.path(mount + "/.panal-data/copy"))
+        self.panal("run", "--name", "app", "-v", mount + ":/data", "alpine", "touch", "/data/file", "/data/.panal-data/copy/file").check()
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+        self.panal("backup", "restore", "--volume", mount, "--to", mount + "-copy").check()
+        self.assertEqual(os.listdir(host.path(mount + "-copy")), ["file"])
+        self.panal("backup", "restore", "--volume", mount).check()
+        self.assertEqual(os.listdir(host.path(mount + "/.panal-data/copy")), ["file"])
+
     def test_a_requested_directory_is_never_left_out_silently(self):
         parent = os.path.dirname(self.cluster.host(1).data_root)
         self.panal("create", "--name", "app", "-l", "panal.backup.binds=/srv,/shm,/typo", "-v", parent + ":/srv", "-v", "/dev/shm:/shm", "alpine", "true").check()

@@ -6,7 +6,8 @@ static constexpr Duration kHomeClientPollInterval = 200ms;
 static constexpr std::string_view kDatabasePrefix = "database-";
 
 static bool has_health_check(const ComposeContainer& container) {
-  return container.image.starts_with(kDatabasePrefix) || container.image.starts_with("unhealthy");
+  return container.image.starts_with(kDatabasePrefix) || container.image.starts_with("unhealthy") ||
+         container.image.starts_with("checked");
 }
 
 // ---- Containers
@@ -45,7 +46,11 @@ void HomeMachine::launch(ComposeContainer& container) {
 
   const bool is_database = image.starts_with(kDatabasePrefix);
   const Duration soon = random_.between(Duration(10ms), Duration(1s));
-  if (image.starts_with("crashing") || (is_database && image[kDatabasePrefix.size()] < data_format_))
+  if (const auto migration = migrations_.find(image); migration != migrations_.end())
+    migrate(container, migration->second);
+  else if (image.starts_with("checked"))
+    call_after(container, soon, [](ComposeContainer& own) { own.status = ContainerStatus::kRunning; });
+  else if (image.starts_with("crashing") || (is_database && image[kDatabasePrefix.size()] < data_format_))
     call_after(container, soon, [this](ComposeContainer& own) { exit(own, 1); });
   else if (is_command(container.service))
     call_after(container, image.starts_with("lengthy") ? sim::kLengthyRunTime : soon,
@@ -57,6 +62,20 @@ void HomeMachine::launch(ComposeContainer& container) {
       own.status = ContainerStatus::kRunning;
       data_format_ = own.image[kDatabasePrefix.size()];
     });
+}
+
+void HomeMachine::migrate(ComposeContainer& container, const Migration& migration) {
+  container.is_migrating = true;
+  (migration.writes_through_database ? containers_.at("db") : container).writes_until =
+      world_.now() + migration.writing_time;
+  if (has_health_check(container))
+    call_after(container, 2s, [](ComposeContainer& own) { own.status = ContainerStatus::kUnhealthy; });
+  if (migration.hangs) return;
+  call_after(container, migration.writing_time, [this](ComposeContainer& own) {
+    own.is_migrating = false;
+    own.status = ContainerStatus::kRunning;
+    migrations_.erase(own.image);
+  });
 }
 
 void HomeMachine::exit(ComposeContainer& container, int code) {
@@ -75,6 +94,7 @@ void HomeMachine::run_by_hand(const std::string& service, const std::string& ima
 
 void HomeMachine::stop(const std::string& service) {
   ComposeContainer& container = containers_.at(service);
+  has_stopped_writing_migration_ |= container.is_migrating && world_.now() < container.writes_until;
   container.run_id = ++last_id_;
   container.is_up = false;
   container.status = ContainerStatus::kStopped;
@@ -106,6 +126,14 @@ std::vector<stacks::HomeContainer> HomeMachine::observe() const {
     added.has_health_check = has_health_check(container);
     added.uptime = container.is_up ? (world_.now() - container.started).count() : 0;
     added.restarts = container.restarts;
+    if (!container.is_up) continue;
+    added.idle_time =
+        std::max<Duration>(world_.now() - std::max(container.started, container.writes_until), 0s).count();
+    if (service != "web") continue;
+    added.facts.published_ports = {80};
+    PortFacts& listeners = added.facts.listeners.emplace();
+    if (!container.is_migrating) listeners.reachable = {80};
+    if (Duration(added.uptime) >= kLongUptime) listeners.uptime = Uptime::kLong;
   }
   return observed;
 }
@@ -114,8 +142,9 @@ std::vector<stacks::HomeContainer> HomeMachine::observe() const {
 
 class HomeMachine::Client {
  public:
-  Client(HomeMachine& machine, Loop& loop, const stacks::HomeOrder& order, CancelToken& cancel)
-      : machine_(machine), loop_(loop), order_(order), cancel_(cancel) {}
+  Client(HomeMachine& machine, Loop& loop, const HomeServer& server, const stacks::HomeOrder& order,
+         CancelToken& cancel)
+      : machine_(machine), loop_(loop), server_(server), order_(order), cancel_(cancel) {}
 
   Task<Result<>> run() {
     CO_TRYV(co_await work(200ms));
@@ -192,7 +221,8 @@ class HomeMachine::Client {
       const ComposeContainer& container = *machine_.find(service);
       if (is_command(service) ? container.has_finished() : container.status == ContainerStatus::kRunning)
         co_return Result<>{};
-      if (!container.is_up || container.status == ContainerStatus::kUnhealthy)
+      const bool is_unhealthy = container.status == ContainerStatus::kUnhealthy;
+      if (!container.is_up || (is_unhealthy && !server_.is_first_start(order_.project, service)))
         co_return fail(Code::kInternal, "dependency failed to start: " + service);
       CO_TRYV(co_await pause(kHomeClientPollInterval));
     }
@@ -231,6 +261,7 @@ class HomeMachine::Client {
 
   HomeMachine& machine_;
   Loop& loop_;
+  const HomeServer& server_;
   const stacks::HomeOrder& order_;
   CancelToken& cancel_;
 };
@@ -259,7 +290,7 @@ class HomeMachine::Daemon final : public sim::ProcessAddon {
   Task<stacks::HomeResult> carry_out(stacks::HomeOrder order, std::shared_ptr<CancelToken> cancel) {
     machine_.on_order(order);
     ++machine_.running_clients_;
-    Client client(machine_, process_.loop, order, *cancel);
+    Client client(machine_, process_.loop, server_, order, *cancel);
     const Result<> done = co_await client.run();
     --machine_.running_clients_;
     co_return stacks::HomeResult{done ? "" : done.error().message};

@@ -15,6 +15,8 @@ struct ComposeContainer {
   int exit_code = 0;
   uint64_t restarts = 0, run_id = 0;
   MonoTime started = {};
+  bool is_migrating = false;  // Its port is closed, and its health check fails.
+  MonoTime writes_until = {};
 
   bool has_finished() const { return status == ContainerStatus::kExited && exit_code == 0; }
 };
@@ -42,6 +44,13 @@ class HomeMachine {
   void use_earlier_client() { has_earlier_client_ = true; }
   // The client can then neither create nor start a container.
   void fill_disk(Duration duration) { disk_full_until_ = world_.now() + duration; }
+  // The image converts its data at a start, until it has once finished. One that hangs never does.
+  struct Migration {
+    Duration writing_time;
+    bool hangs = false, writes_through_database = false;
+  };
+  void add_migration(const std::string& image, Migration migration) { migrations_[image] = migration; }
+  bool has_stopped_writing_migration() const { return has_stopped_writing_migration_; }
   void lose_power();
   // Applies the restart policies after a power loss.
   void boot();
@@ -54,6 +63,7 @@ class HomeMachine {
   class Daemon;
   ComposeContainer& create(const std::string& service, const std::string& image);
   void launch(ComposeContainer& container);
+  void migrate(ComposeContainer& container, const Migration& migration);
   void exit(ComposeContainer& container, int code);
   // The function is not called if that run of the container has ended.
   void call_after(const ComposeContainer& container, Duration delay,
@@ -63,6 +73,8 @@ class HomeMachine {
   sim::SimLoop& world_;
   sim::Random random_;
   std::map<std::string, ComposeContainer> containers_;  // by service
+  std::map<std::string, Migration> migrations_;         // by image
+  bool has_stopped_writing_migration_ = false;
   uint64_t last_id_ = 0;
   char data_format_ = '0';  // of the database
   int running_clients_ = 0;

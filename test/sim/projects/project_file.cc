@@ -32,6 +32,7 @@ HomeRelease make_home_release(const ProjectFile& file) {
                                 .monitor = kHomeMonitor.count(),
                                 .must_complete = name == "migrate",
                                 .has_writable_mount = name == "db"});
+    if (name == "web") release.services.back().uses = {"db"};
     for (const std::string& dependency : entry.dependencies) release.content += name + ">" + dependency + " ";
   }
   return release;

@@ -54,6 +54,7 @@ class ProjectTrial {
 
   void run_scenario() {
     const uint64_t roll = random_.below(200);
+    if (roll < 6 && checker_.working->is_at_home("web")) return migrate_slowly();
     if (roll < 45) return undo_broken_release();
     if (roll < 70) return roll_back();
     if (roll < 90) return queue_releases();
@@ -219,6 +220,45 @@ class ProjectTrial {
     const auto serves = [&] { return checker_.find_idle_service(file, "db").empty(); };
     if (is_undisturbed && !world_.run_until(serves, 10s))
       world_.violate("projects: the newer version of the database does not return");
+    has_ended_ = true;
+  }
+
+  // A new image takes long to convert its data, with or without a health check.
+  void migrate_slowly() {
+    ProjectFile file = next_release();
+    file.services["web"].is_in_swarm = false;
+    const bool is_database = random_.chance(0.4), hangs = random_.chance(0.4);
+    const bool has_failing_peer = !hangs && random_.chance(0.4);
+    const std::string service = is_database ? "db" : "web";
+    releases_.set_program(file, service,
+                          is_database           ? "database-1"
+                          : random_.chance(0.5) ? "checked"
+                                                : "app");
+    const HomeMachine::Migration migration{hangs              ? 10s
+                                           : has_failing_peer ? 90s
+                                                              : 10min,
+                                           hangs, !is_database && !has_failing_peer && random_.chance(0.5)};
+    home_.machine.add_migration(file.services[service].image, migration);
+    if (has_failing_peer) {
+      file.services["extra"] = {};
+      releases_.set_program(file, "extra", "crashing");
+    }
+    note(hangs              ? "a migration hangs"
+         : has_failing_peer ? "a service fails during a migration"
+                            : "a migration is slow");
+
+    const MonoTime started = world_.loop.now();
+    ProjectSubmission& submission = submit(file, {hangs || has_failing_peer ? kRestored : kSucceeded});
+    const bool is_undisturbed = !faults_.inject();
+    // The home waits for an unhealthy dependency only while a leader asks it to.
+    if (!is_undisturbed) submission.expected.insert(kRestored);
+    const ProjectClient& client = *submission.client;
+    const auto is_undone = [&client] { return client.find_deployment() && client.find_deployment()->undo; };
+    if (hangs && is_undisturbed && !world_.run_until(is_undone, started + 75s - world_.loop.now()))
+      world_.violate("projects: a hang does not fail after half a minute");
+    end_round();
+    if (is_undisturbed && home_.machine.has_stopped_writing_migration())
+      world_.violate("projects: a deployment stops a migration that still writes");
     has_ended_ = true;
   }
 
