@@ -30,7 +30,8 @@ ProjectServices::ProjectServices(AsioLoop& loop, const DaemonOptions& options, A
       server_({loop, deps_.swarm.transport(), [this] { return deps_.swarm.node_id(); },
                [this](const Peer& peer) { return check_permitted(peer.node_id == deps_.swarm.node_id()); },
                std::bind_front(&ProjectServices::carry_out, this),
-               std::bind_front(&ProjectServices::observe, this)}),
+               std::bind_front(&ProjectServices::observe, this),
+               std::bind_front(&ProjectWatch::attend, &watch_)}),
       jobs_(loop, api, client_path_, options.exec_root + "/jobs"),
       last_runs_(loop, deps_.containers, options.data_root),
       watch_(loop, deps_.containers) {
@@ -151,9 +152,17 @@ static bool has_closed_port(const stacks::HomeContainer& container) {
          !std::ranges::includes(facts.listeners->reachable, facts.routed_ports);
 }
 
+// The facts have only the listeners of a container with a published or routed port, and may be a minute old.
+// A server behind the project's own proxy exposes its port, or has the host's network.
+static void add_listeners(const Container& record, std::set<uint16_t> ports, ContainerFacts& facts) {
+  if (!facts.listeners && record.config.exposed_ports.empty() && network_mode(record) != "host") return;
+  PortFacts& listeners = facts.listeners ? *facts.listeners : facts.listeners.emplace();
+  ports.insert(listeners.reachable.begin(), listeners.reachable.end());
+  listeners.reachable.assign(ports.begin(), ports.end());
+}
+
 // The facts may lag, and lack a container that has never started, so the record decides whether it is up.
 std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& project) {
-  watch_.attend(project);
   static const std::vector<ContainerFacts> kNone;
   const std::vector<ContainerFacts>& known = facts_.current() ? facts_.current()->containers : kNone;
   std::vector<stacks::HomeContainer> containers;
@@ -180,6 +189,8 @@ std::vector<stacks::HomeContainer> ProjectServices::observe(const std::string& p
     container.restarts = static_cast<uint64_t>(record.restart_count);
     if (const auto& probes = record.state.health_log; !probes.empty())
       container.probe_age = std::max<Duration>(loop_.wall_now() - probes.back().start, 0s).count();
+    if (const std::set<uint16_t>* ports = watch_.find_ports(record))
+      add_listeners(record, *ports, container.facts);
     if (const ActivityMeter* meter = watch_.find_meter(record)) {
       container.idle_time = meter->idle_time().count();
       container.is_busy = meter->is_busy();

@@ -30,11 +30,16 @@ ProjectWatch::Entry& ProjectWatch::find_entry(const Container& container) {
   return found->second;
 }
 
-void ProjectWatch::attend(const std::string& project) {
-  if (!attended_.insert_or_assign(project, loop_.now()).second) return;
+Task<void> ProjectWatch::attend(std::string project) {
+  if (!attended_.insert_or_assign(project, loop_.now()).second) co_return;
+  std::vector<LivePtr> watched;
   for (const auto& [id, live] : containers_.all())
-    if (is_attended(live->record)) find_entry(live->record);
+    if (is_attended(live->record)) {
+      find_entry(live->record);
+      if (is_up(live->record.state.phase)) watched.push_back(live);
+    }
   if (scope_.size() == 0) scope_.spawn(run());
+  for (const LivePtr& live : watched) co_await visit(live);
 }
 
 static bool is_ready_to_serve(const Container& container) {
@@ -47,7 +52,9 @@ void ProjectWatch::on_change(const Container& container) {
   if (found == entries_.end()) return;
   ServiceRecord& record = found->second.record;
   if (is_up(container.state.phase) && !is_attended(container)) record.add_gap();
-  if (!is_ready_to_serve(container)) record.observe(/*is_serving=*/false, loop_.now());
+  if (is_ready_to_serve(container)) return;
+  record.observe(/*is_serving=*/false, loop_.now());
+  found->second.ports.reset();
 }
 
 void ProjectWatch::end_unattended() {
@@ -100,12 +107,13 @@ void ProjectWatch::record(const Container& container, const Result<SocketUse>& s
   const auto found = entries_.find(container.id);
   if (found == entries_.end()) return;
   ServiceRecord& record = found->second.record;
-  const bool is_listening = sockets && sockets->is_listening;
+  const bool is_listening = sockets && !sockets->ports.empty();
   // Another runtime may have a network stack of its own.
   const bool is_visible =
       sockets ? is_builtin_runtime(container.host.runtime) : sockets.error().code == Code::kNotFound;
   if (!is_listening && !is_visible) record.add_gap();
   record.observe(is_listening, loop_.now());
+  if (sockets && is_visible) found->second.ports = sockets->ports;
   on_change(container);
 }
 
@@ -139,6 +147,11 @@ Task<ProjectWatch::Conduct> ProjectWatch::observe(LivePtr live) {
   else if (container.state.started_at != WallTime{})
     conduct.record.add_gap();
   co_return conduct;
+}
+
+const std::set<uint16_t>* ProjectWatch::find_ports(const Container& container) const {
+  const auto found = entries_.find(container.id);
+  return found != entries_.end() && found->second.ports ? &*found->second.ports : nullptr;
 }
 
 const ActivityMeter* ProjectWatch::find_meter(const Container& container) const {

@@ -13,7 +13,8 @@ class ProjectWatch {
 
   void stop() { stop_.cancel(); }
   // Starts or prolongs the watch. It ends a minute after the last call.
-  void attend(const std::string& project);
+  // The first call returns once it has looked at the containers.
+  Task<void> attend(std::string project);
 
   struct Conduct {
     ServiceRecord record;
@@ -23,12 +24,15 @@ class ProjectWatch {
   Task<Conduct> observe(LivePtr live);
   // Returns null unless the current run is being measured.
   const ActivityMeter* find_meter(const Container& container) const;
+  // Returns the ports on which the current run has last been seen to listen, or null if they are unknown.
+  const std::set<uint16_t>* find_ports(const Container& container) const;
 
  private:
   struct Entry {
     ServiceRecord record;
     WallTime run;  // its start time
     std::optional<ActivityMeter> meter;
+    std::optional<std::set<uint16_t>> ports;
     MonoTime next_look, next_sample;
   };
 

@@ -87,6 +87,7 @@ Task<Result<std::string>> HomeServer::on_request(Peer peer, std::string text) {
   if (request.node_id != deps_.node_id()) co_return fail(Code::kUnavailable, "another node has its address");
   CO_TRYV(deps_.check_permitted(peer));
   const std::string project = request.project, name = request.run;
+  co_await deps_.attend(project);
   std::vector<std::string> first_starts = std::move(request.first_starts);
   const auto find_run = [&]() -> std::shared_ptr<Run> {
     const auto found = runs_.find(project);

@@ -21,6 +21,8 @@ class HomeServer {
     // Returns soon after the token is cancelled.
     std::function<Task<stacks::HomeResult>(stacks::HomeOrder, std::shared_ptr<CancelToken>)> carry_out;
     std::function<std::vector<stacks::HomeContainer>(const std::string& project)> observe;
+    // Precedes each request about the project.
+    std::function<Task<void>(std::string project)> attend = [](std::string) -> Task<void> { co_return; };
   };
   // Registers the RPC handler.
   explicit HomeServer(Deps deps);

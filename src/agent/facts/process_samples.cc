@@ -90,7 +90,7 @@ Result<SocketUse> read_socket_use(int init_pid, const std::set<int>& pids) {
     if (unassigned.empty()) break;
     for (const uint64_t inode : list_open_sockets(pid))
       if (const auto listener = unassigned.extract(inode)) {
-        use.is_listening = true;
+        use.ports.insert(listener.mapped());
         use.has_connections |= table.connected_ports.contains(listener.mapped());
       }
   }

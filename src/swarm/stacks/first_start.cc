@@ -71,13 +71,16 @@ Duration FirstStart::find_idle_time() const {
   return Duration(idle_time);
 }
 
-bool FirstStart::may_be_migrating(Duration age) const {
+bool FirstStart::is_in_time() const {
   // A restart must not renew the limit.
   const Duration spent = container_.restarts == 0 ? Duration(container_.uptime) : now_ - deployment_.started;
   // The deployment fails by itself at its timeout, and then names that.
-  const bool is_in_time = deployment_.plan.timeout_seconds > 0 || spent < kFirstStartLimit;
+  return deployment_.plan.timeout_seconds > 0 || spent < kFirstStartLimit;
+}
+
+bool FirstStart::may_be_migrating(Duration age) const {
   const bool is_undecided = is_first_start(history_, deployment_, container_.facts.service);
-  return is_undecided && has_begun() && is_in_time && find_idle_time() - age < kWriteSilence;
+  return is_undecided && has_begun() && is_in_time() && find_idle_time() - age < kWriteSilence;
 }
 
 // A program may compute for minutes before it listens, or wait for another one that does.

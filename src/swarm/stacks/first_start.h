@@ -33,6 +33,7 @@ class FirstStart {
   bool may_be_migrating(Duration age = {}) const;
   // Whether it is known to have neither written nor worked for a while.
   bool hangs() const;
+  bool is_in_time() const;
 
  private:
   bool is_used(const HomeContainer& other) const;

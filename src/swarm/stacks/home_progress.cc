@@ -114,6 +114,19 @@ class HomeObserver {
     return FirstStart(history_, deployment_, response_, container, now_);
   }
 
+  // Without a health check, only a listener shows that a server's new image has finished its migration.
+  Evidence::Stage await_listener(const HomeContainer& container, Evidence::Stage stage,
+                                 Evidence& seen) const {
+    const std::optional<FirstStart> first_start = find_first_start(container);
+    const bool is_closed = container.facts.listeners->reachable.empty() && !container.has_health_check;
+    if (!first_start || !is_closed || find_prior_service(progress_, container.facts.service).ports.empty())
+      return stage;
+    const std::string cause = "its container listens on no port, whereas the previous one did";
+    return first_start->is_in_time() && !first_start->hangs()
+               ? note(seen.wait, cause + kMayBeMigrating)
+               : note(seen.fault, cause + ": if that is intended, give it a health check");
+  }
+
   // Only a port that the service requires can fail it.
   Evidence::Stage read_ports(const HomeContainer& container, Evidence::Stage stage, Evidence& seen) const {
     const ContainerFacts& facts = container.facts;
@@ -122,7 +135,7 @@ class HomeObserver {
                       to_set(find_prior_service(progress_, facts.service).ports),
                       facts.publishes_other_protocols};
     const std::optional<PortFault> fault = find_port_fault(use, *facts.listeners);
-    if (!fault || (!fault->is_suspect && use.routed.empty())) return stage;
+    if (!fault || (!fault->is_suspect && use.routed.empty())) return await_listener(container, stage, seen);
 
     const std::optional<FirstStart> first_start = find_first_start(container);
     const std::string cause = describe_port_fault(*fault, seen.noun);

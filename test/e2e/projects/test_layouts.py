@@ -30,7 +30,7 @@ def make_layouts(image, good, check):
                        "db": {"image": "mariadb", "volumes": ["db:/var/lib/mysql"], "deploy": QUICK}}, "html/data"),
         "authentik": ({"web": web(POSTGRES, "./media:/media", "./templates:/templates", depends_on=["db"]),
                        "worker": worker("./media:/media", "./certs:/certs", depends_on=["db"]), "db": postgres("db")}, ""),
-        "n8n": ({"web": web(POSTGRES, "data:/n8n", marker="/n8n/config", links=["db"]), "db": postgres("db")}, ""),
+        "n8n": ({"web": web(POSTGRES, "data:/n8n", marker="/n8n/config", links=["db"], ports=[], expose=["80"]), "db": postgres("db")}, ""),
         "gitea": ({"web": web("sqlite3 /data/gitea.db", "./gitea:/data", "/etc/passwd:/etc/timezone:ro", marker="/data/app.ini")}, ""),
         "jellyfin": ({"web": web("sqlite3 /config/jellyfin.db", "./config:/config", "./cache:/cache", "./media:/media")}, "media"),
         "vaultwarden": ({"web": web("sqlite3 /data/db.sqlite3", "./vw-data/:/data/")}, ""),
