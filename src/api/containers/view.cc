@@ -199,6 +199,7 @@ Json container_last_run(const Container& c) {
   return JsonObject{{"Created", rfc3339(c.created)},
                     {"Image", shown_image_id(c)},
                     {"Config", JsonObject{{"Image", c.config.image}, {"Labels", std::move(labels)}}},
+                    {"HostConfig", JsonObject{{"Mounts", to_json(c.host.mounts)}}},
                     {"Mounts", mounts_json(c)},
                     {"State", JsonObject{{"StartedAt", rfc3339(c.state.started_at)}}}};
 }

@@ -45,6 +45,10 @@ Container Container::decode(Json inspected) {
         type == "bind" ? clean_absolute_path(string_at(mount, {"Source"})) : string_at(mount, {"Name"});
     out.sources[target] = {out.mounts[target], bool_at(mount, {"RW"})};
   }
+  for (const Json& mount : array_at(json, {"HostConfig", "Mounts"}))
+    if (const auto found = out.sources.find(clean_absolute_path(string_at(mount, {"Target"})));
+        found != out.sources.end())
+      found->second.subpath = clean_path(string_at(mount, {"VolumeOptions", "Subpath"}));
   return out;
 }
 
@@ -52,11 +56,13 @@ std::string Container::encode_last_run() const {
   JsonObject labels;
   for (const auto& [key, value] : object_at(inspected, {"Config", "Labels"}))
     if (key.starts_with(compose::label::kPrefix)) labels[key] = value;
-  return dump(JsonObject{{"Created", rfc3339(created)},
-                         {"Image", image_id},
-                         {"Config", JsonObject{{"Image", image}, {"Labels", std::move(labels)}}},
-                         {"Mounts", array_at(inspected, {"Mounts"})},
-                         {"State", JsonObject{{"StartedAt", rfc3339(started)}}}});
+  return dump(
+      JsonObject{{"Created", rfc3339(created)},
+                 {"Image", image_id},
+                 {"Config", JsonObject{{"Image", image}, {"Labels", std::move(labels)}}},
+                 {"HostConfig", JsonObject{{"Mounts", array_at(inspected, {"HostConfig", "Mounts"})}}},
+                 {"Mounts", array_at(inspected, {"Mounts"})},
+                 {"State", JsonObject{{"StartedAt", rfc3339(started)}}}});
 }
 
 // A container without a config hash has only inherited the other labels from its image.

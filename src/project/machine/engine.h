@@ -13,7 +13,9 @@ struct Mount {
   std::string source =
       {};  // a volume's name or a host path; empty for an anonymous volume that is not made yet
   bool is_writable = false;
+  std::string subpath = {};  // in a volume
 
+  std::string location() const { return subpath.empty() ? source : source + "/" + subpath; }
   bool is_path() const { return source.starts_with('/'); }
   bool is_anonymous() const { return source.empty() || (source.size() == 64 && !is_path()); }
   bool operator==(const Mount&) const = default;

@@ -112,6 +112,7 @@ template <class A>
 void fields(A& a, Mount& mount) {
   a("Source", mount.source);
   a.opt("Writable", mount.is_writable);
+  a.opt("Subpath", mount.subpath);
 }
 template <class A>
 void fields(A& a, SwarmData& data) {

@@ -60,8 +60,9 @@ Mounts list_mounts(const Json& request) {
           clean_source(parts[0]), parts.size() == 2 || std::ranges::count(split(parts[2], ','), "ro") == 0};
   for (const Json& mount : array_at(request, {"HostConfig", "Mounts"}))
     if (const std::string type = string_at(mount, {"Type"}); type == "bind" || type == "volume")
-      mounts[clean_absolute_path(string_at(mount, {"Target"}))] = {clean_source(string_at(mount, {"Source"})),
-                                                                   !bool_at(mount, {"ReadOnly"})};
+      mounts[clean_absolute_path(string_at(mount, {"Target"}))] = {
+          clean_source(string_at(mount, {"Source"})), !bool_at(mount, {"ReadOnly"}),
+          clean_path(string_at(mount, {"VolumeOptions", "Subpath"}))};
   return mounts;
 }
 

@@ -137,7 +137,8 @@ class ServiceResolver {
       data.mounts[clean_absolute_path(mount.text_of("target"))] = {
           type == "bind" ? clean_absolute_path(source)
                          : field_or_empty(project_.section("volumes"), source).text_of("name"),
-          !compose::is_enabled(mount, "read_only")};
+          !compose::is_enabled(mount, "read_only"),
+          clean_path(field_or_empty(mount, "volume").text_of("subpath"))};
     }
     for (const std::string& constraint :
          compose::texts_of(compose::find_path(service, {"deploy", "placement", "constraints"})))

@@ -76,11 +76,13 @@ class DataPlanner {
     const Json options =
         volume.is_null() ? object_at(request, {"DriverOpts"}) : object_at(volume, {"Options"});
     if (const std::string device = string_at(options, {"device"}); string_at(options, {"o"}).contains("bind"))
-      return examine_path(clean_absolute_path(device));
+      return examine_path(clean_absolute_path(device + "/" + mount.subpath));
     const std::string driver = string_at(volume.is_null() ? request : volume, {"Driver"});
     if (!options.get_object().empty() || (!driver.empty() && driver != "local"))
       return Storage{Storage::State::kRemote};
-    return volume.is_null() ? Storage() : examine_path(string_at(volume, {"Mountpoint"}));
+    return volume.is_null()
+               ? Storage()
+               : examine_path(clean_absolute_path(string_at(volume, {"Mountpoint"}) + "/" + mount.subpath));
   }
 
   WallTime find_last_change(const std::string& path) const {
@@ -124,7 +126,7 @@ class DataPlanner {
   static std::string describe(const Mount& mount) {
     return mount.source.empty()   ? "a new anonymous volume"
            : mount.is_anonymous() ? "the anonymous volume " + mount.source
-                                  : mount.source;
+                                  : mount.location();
   }
 
   // A container also inherits the anonymous volume of a later image that was undone or rolled back.
@@ -210,7 +212,7 @@ class DataPlanner {
     using enum ConsequenceKind;
     const Mount* now = mounts.contains(target) ? &mounts.at(target) : nullptr;
     const Mount& mount = earlier.mounts.at(target);
-    const bool is_same = now && now->source == mount.source;
+    const bool is_same = now && now->location() == mount.location();
     const bool had_data = old.has_data() || has_vanished(earlier, target, old);
     TRY(const Storage next, now ? examine(*now) : Storage());
     if (!now) {
@@ -245,7 +247,8 @@ class DataPlanner {
           "{0} belongs to the project {1}: if that is this project, add \"name: {1}\" to the Compose file",
           describe(mount), earlier.project);
     if (earlier.is_elsewhere) return "its data is on another node, and this one has none in " + describe(now);
-    if (now.source == mount.source) return mount.source + " has vanished, or its disk is not mounted";
+    if (now.location() == mount.location())
+      return mount.location() + " has vanished, or its disk is not mounted";
     return fmt::format("that mount moves from {} to {}", describe(mount), describe(now));
   }
 
@@ -265,7 +268,7 @@ class DataPlanner {
       if (mount.is_anonymous() && old.has_data())
         add(ConsequenceKind::kAbandonsData, service, target,
             "a swarm service cannot keep its anonymous volume");
-      else if (!now || now->source != mount.source) {
+      else if (!now || now->location() != mount.location()) {
         TRYV(check_mount(service, {earlier.mounts, earlier.run}, target, old, data.mounts));
       } else if (old.state == Storage::State::kFilled && !is_pinned_here())
         add(ConsequenceKind::kAbandonsData, service, target,

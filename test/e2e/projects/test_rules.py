@@ -174,6 +174,23 @@ class DataTest(RulesCase):
         self.assertFails(self.copy(1, "/home/user/store").deploy("--yes"), "shop_data belongs to the project shop", "--abandon-data")
         self.assertEqual((runs(self.manager), containers(self.manager, "store")), (before, {}))
 
+    def test_another_subpath_is_other_storage(self):
+        shop = self.copy()
+        self.deploy_with_data(shop)
+        self.read("mkdir /data/full /data/empty && cp -p /data/orders /data/full")
+
+        def deploy(subpath):
+            shop.describe(DATA, web=service(volumes=[{"type": "volume", "source": "data", "target": "/data", "volume": {"subpath": subpath}}]))
+            return shop.deploy("--yes")
+
+        self.assertFails(deploy("empty"), "moves from shop_data to shop_data/empty", "--abandon-data")
+        deploy("full").check()
+        self.assertFails(deploy("empty"), "moves from shop_data/full to shop_data/empty")
+        shop.panal("compose", "down").check()
+        self.assertFails(deploy("empty"), "moves from shop_data/full to shop_data/empty")
+        self.assertNotIn("starts with", deploy("full").check().err)
+        self.assertEqual(self.read("cat /data/orders"), "42")
+
     def test_another_user_of_the_data_does_not_hide_a_lost_mount(self):
         shop = self.copy()
         self.deploy_with_data(shop)
