@@ -152,7 +152,8 @@ class ConsistencyChecker {
   Result<> check_volumes(const YamlEntry& entry) const {
     for (const YamlNode& volume : field_or_empty(entry.value, "volumes").items) {
       const std::string source = volume.text_of("source");
-      if (volume.text_of("type") == "bind" && source.empty())
+      const bool lacks_source = dialect_ == Dialect::kStack ? source.empty() : !volume.find("source");
+      if (volume.text_of("type") == "bind" && lacks_source)
         return invalid(volume.mark, "service \"" + entry.key + "\": a bind mount requires a source");
       if (volume.text_of("type") == "volume" && !source.empty())
         TRYV(check_reference(entry, volume.mark, "volumes", "volume", source));

@@ -65,6 +65,21 @@ void record_included_values(const YamlNode& model, const LoadScope& scope) {
   }
 }
 
+// Moves the resources that `section` also defines out of `included`, and merges its own over them, as Compose
+// 5 does. That ignores a tag on a whole resource. In an x- section, the including file's entry wins.
+void merge_over_included(YamlEntry& section, YamlNode& included) {
+  const Field* field = find_field(kFileSchema, section.key);
+  for (YamlEntry& entry : section.value.entries) {
+    YamlNode* base = included.find(entry.key);
+    // Merging identical copies would repeat list items.
+    if (field && base && base->is_map() && !has_same_content(*base, entry.value)) {
+      merge_object(*base, std::move(entry.value), field->fields);
+      entry.value = std::move(*base);
+    }
+    included.erase(entry.key);
+  }
+}
+
 class FileLoader {
  public:
   FileLoader(const LoadScope& scope, const ReadFile& read, SourceFiles& sources,
@@ -260,14 +275,8 @@ class FileLoader {
     document.erase("include");
     for (const YamlNode& include : include_list.items) {
       TRY(YamlNode model, load_include(include, path));
-      TRYV(check_conflicts(document, model, include.mark));
-      // Drop the included copies of resources that the document also defines. They are identical, and merging
-      // them would repeat list items. In an x- section, they may differ, and the document's entry wins.
-      for (const YamlEntry& section : document.entries) {
-        for (const YamlEntry& entry : section.value.entries) {
-          if (YamlNode* included_section = model.find(section.key)) included_section->erase(entry.key);
-        }
-      }
+      for (YamlEntry& section : document.entries)
+        if (YamlNode* included = model.find(section.key)) merge_over_included(section, *included);
       merge_object(document, std::move(model), kFileSchema);
     }
     return {};
@@ -313,21 +322,6 @@ class FileLoader {
     rebase_written_paths(model, include_scope.dir);
     record_included_values(model, include_scope);
     return model;
-  }
-
-  // A resource that both the including and the included file define must be identical. A later override file
-  // may still change it.
-  Result<> check_conflicts(const YamlNode& document, const YamlNode& model, const YamlMark& mark) const {
-    for (const YamlEntry& section : model.entries) {
-      const YamlNode* local_section = document.find(section.key);
-      if (!local_section || section.key.starts_with("x-")) continue;
-      for (const YamlEntry& entry : section.value.entries) {
-        const YamlNode* found = local_section->find(entry.key);
-        if (found && !has_same_content(*found, entry.value))
-          return sources_.invalid(mark, section.key + "." + entry.key + " conflicts with imported resource");
-      }
-    }
-    return {};
   }
 
   const LoadScope& scope_;

@@ -103,6 +103,15 @@ TEST_CASE("line endings, byte order marks and UTF-16 do not change the project")
                      "s") == expected);
 }
 
+TEST_CASE("an empty source of a bind mount is the project's directory, and an absent one is refused") {
+  CHECK(service_yaml(
+            load_test_project("services: {a: {image: b, volumes: [{type: bind, source: '', target: /x}]}}"),
+            "a")
+            .contains("source: /p/shop\n"));
+  CHECK(load_error(load_test_project("services: {a: {image: b, volumes: [{type: bind, target: /x}]}}"))
+            .contains("a bind mount requires a source"));
+}
+
 TEST_CASE("a path in the home directory is refused without HOME") {
   for (const std::string text :
        {"services: {a: {image: b, volumes: ['~/srv:/data']}}",

@@ -186,12 +186,25 @@ TEST_CASE("an unknown key in `include` is only a warning") {
   CHECK(project->warnings == std::vector<std::string>{"Ignoring unsupported option include.0.extra_hosts"});
 }
 
-TEST_CASE("an override file can change an included service, but the including file cannot") {
+TEST_CASE("the including file and an earlier include are merged over an included service") {
+  const auto load = [](const std::string& text) {
+    return service_yaml(
+        load_test_project(TestFiles{
+            {"/p/shop/compose.yaml", text},
+            {"/p/shop/a.yaml", "services: {db: {image: a, dns: [1.1.1.1], labels: {x: a, z: a}, user: a}}"},
+            {"/p/shop/b.yaml", "services: {db: {image: b, tty: true}}"}}),
+        "db");
+  };
+  const std::string included = "dns:\n  - 1.1.1.1\nimage: a\nlabels:\n  x: a\n  z: a\n";
+  CHECK(load("include: [a.yaml]\nservices: {db: {dns: !override [8.8.8.8], labels: {x: own}, user: !reset "
+             "null}}") == "dns:\n  - 8.8.8.8\nimage: a\nlabels:\n  x: own\n  z: a\n");
+  CHECK(load("include: [a.yaml, b.yaml]") == included + "tty: true\nuser: a\n");
+  CHECK(load("include: [a.yaml, a.yaml]") == included + "user: a\n");
+  CHECK(load("include: [a.yaml]\nservices: {db: !reset null}") == included + "user: a\n");
+}
+
+TEST_CASE("an override file can change an included service, and includes cannot form a cycle") {
   TestFiles files = kIncluding;
-  files["/p/shop/compose.yaml"] += "  db: {tty: true}\n";
-  CHECK(load_error(load_test_project(files)) ==
-        "/p/shop/compose.yaml:1:11: services.db conflicts with imported resource");
-  files = kIncluding;
   files["/p/shop/compose.override.yaml"] = "services: {db: {tty: true}}";
   CHECK(service_yaml(load_test_project(files), "db").find("tty: true\n") != std::string::npos);
   files = {{"/p/shop/compose.yaml", "include: [a.yaml]"}, {"/p/shop/a.yaml", "include: [compose.yaml]"}};

@@ -273,10 +273,10 @@ class Normalizer {
   }
 
   // Resolves the source path of a bind mount. `docker stack deploy` substitutes the home directory without
-  // cleaning the path.
+  // cleaning the path. Only Compose takes an empty source for the file's directory.
   Result<std::string> bind_source(const YamlNode& source) const {
     const std::string& path = source.text;
-    if (path.empty()) return path;
+    if (path.empty() && is_stack()) return path;
     TRY(std::string resolved, paths_.resolve(path, source.mark, sources_));
     const bool is_in_home = path.starts_with("~/") && !paths_.skip_path_resolution;
     return is_stack() && is_in_home ? paths_.home_dir + path.substr(1) : resolved;
