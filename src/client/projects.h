@@ -28,6 +28,9 @@ struct HomeReleaseInfo {
 
 // Returns those with a home. It returns none for a daemon that is no manager, or has no projects.
 Result<std::vector<ProjectInfo>> list_projects(const Client& client);
+// Returns the current release of a project whose home is the daemon's node, or an empty one. It is also empty
+// for anyone but an admin, who alone can create containers.
+Result<HomeRelease> read_local_release(const Client& client, const std::string& name);
 
 class ProjectApi {
  public:

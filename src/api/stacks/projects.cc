@@ -4,6 +4,8 @@
 #include "api/stacks/home_view.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/summary.h"
+#include "base/fd.h"
+#include "base/path.h"
 #include "manager/home_poller.h"
 #include "store/stack_recorder.h"
 #include "swarm/stacks/home_removal.h"
@@ -67,6 +69,30 @@ static Task<Result<>> handle_read_home_release(ApiDeps& deps, Call& call) {
                  {"Origins", std::move(origins)}});
 }
 
+// `panal compose` needs the stored variables on any node, and without a leader. A worker has only the copy
+// that its last order has left.
+static Task<Result<>> handle_read_local_release(ApiDeps& deps, Call& call) {
+  call.is_audited = false;
+  const std::string name = call.request().param("name");
+  if (!is_valid_name(name, 1)) co_return fail(Code::kInvalid, "invalid project name");
+  HomeRelease release;
+  if (const ManagerPtr manager = deps.swarm.manager()) {
+    const StackHistory history = stack_history(manager->store(), name);
+    const Node* home = history.home ? find_home_node(manager->store(), *history.home) : nullptr;
+    if (home && home->meta.id == deps.swarm.node_id() && history.current_home())
+      release = history.current_home()->release;
+  } else {
+    const auto read = [directory =
+                           deps.system_info.data_root + "/project-state/" + name]() -> Result<HomeRelease> {
+      if (!exists(directory + "/release.json") || exists(directory + "/removed")) return HomeRelease();
+      TRY(const std::string text, read_file(directory + "/release.json"));
+      return decode_json<HomeRelease>(text);
+    };
+    CO_TRY(release, co_await blocking(deps.loop, read));
+  }
+  co_return co_await call.reply_json(200, JsonObject{{"Release", to_json(release)}});
+}
+
 static Task<Result<>> remove_containers_at_home(SwarmWriter& writer, Call& call, Node node) {
   ApiDeps& deps = writer.deps();
   const Store& store = writer.store();
@@ -110,6 +136,7 @@ static Task<Result<>> handle_remove_home(ApiDeps& deps, Call& call) {
 void add_project_routes(Api& api) {
   api.route("GET", "/panal/projects", Access::kRead, handle_list_projects);
   api.route("GET", "/panal/projects/summary", Access::kRead, handle_project_summary);
+  api.route("POST", "/panal/projects/release", Access::kAdmin, handle_read_local_release);
   api.route("GET", "/panal/stacks/{}/project", {Access::kRead, Subject::kStack}, handle_inspect_project);
   api.route("POST", "/panal/stacks/{}/home/release", Access::kAdmin, handle_read_home_release);
   api.route("DELETE", "/panal/stacks/{}/home", Access::kAdmin, handle_remove_home);

@@ -128,6 +128,7 @@ class DirectoryRestorer {
     // Of a removed project, a new deployment needs only the records.
     const bool is_removed = request_.release.content.empty() && copy_.root.empty();
     for (const char* name : {"/release.json", "/last-run", "/saved"}) TRYV(import_absent(name));
+    if (is_removed && !disk_.exists(store_.path() + "/before.json")) TRYV(import_absent("/removed"));
     if (!is_removed) {
       TRYV(import_absent("/content"));
       TRYV(choose_release());

@@ -179,7 +179,8 @@ Result<> Store::write_snapshot(const Snapshot& snapshot) const {
 }
 
 Result<> Store::write_last_release(const HomeRelease& release) const {
-  return write_state(machine_.disk, path_ + "/release.json", encode_json(release));
+  TRYV(write_state(machine_.disk, path_ + "/release.json", encode_json(release)));
+  return machine_.disk.remove_all(path_ + "/removed");
 }
 
 Result<> Store::write_last_runs(const std::map<std::string, std::string>& runs) const {
@@ -265,7 +266,7 @@ Result<> Store::clear(bool has_data) const {
     TRYV(machine_.disk.remove_all(path_ + name));
   for (const char* name : {"/release.json", "/last-run"})
     if (!has_data) TRYV(machine_.disk.remove_all(path_ + name));
-  return {};
+  return has_data ? machine_.disk.save(path_ + "/removed", bytes_of("")) : Result<>{};
 }
 
 std::string Store::name_saved_copy(const std::string& path, const std::string& version) const {

@@ -100,7 +100,7 @@ class Store {
   // Removes the content that neither these manifests nor a waiting intent needs.
   void collect(std::vector<std::string> manifests) const;
   // Removes all copies of the project's files, apart from those that people have edited. Without `has_data`,
-  // the last release goes too.
+  // the last release goes too. Otherwise, it is marked as that of a removed project.
   Result<> clear(bool has_data) const;
 
   // Returns where a file is kept that someone else had changed. Panal never removes it.

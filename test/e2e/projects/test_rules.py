@@ -125,6 +125,32 @@ class InputTest(RulesCase):
         shop.write(".env", "TAG=3")
         shop.deploy().check()
 
+    def test_compose_uses_the_stored_variables_while_the_project_is_deployed(self):
+        for host in self.cluster.hosts:
+            with self.subTest(home=host.name):
+                host.load("alpine")
+                shop = Copy(host, "/home/user/shop")
+                laptop = shop if host is self.manager else self.copy()
+                for copy in (shop, laptop):
+                    copy.describe(web=service(volumes=["./data:/data"], environment=["MODE=${MODE:-default}"]))
+                    copy.write(".env", "MODE=file")
+                laptop.deploy("--env", "MODE=stored", "--node", host.name, "--directory", shop.directory, "--yes").check()
+
+                def up(*flags, **variables):
+                    shop.panal("compose", "up", "-d", *flags, **variables).check()
+                    return host.exec("shop-web-1", "sh", "-c", "echo $MODE").check().out.strip()
+
+                before = runs(host)
+                self.assertNotIn("Recreate", shop.panal("compose", "--dry-run", "up", "-d").check().err)
+                self.assertEqual((up(), runs(host)), ("stored", before))
+                self.assertEqual(shop.panal("compose", "run", "--rm", "web", "sh", "-c", "echo $MODE").check().out, "stored\n")
+                self.assertEqual(up(MODE="shell"), "shell")
+                shop.panal("compose", "down").check()
+                self.assertEqual(up(), "stored")
+                self.panal("stack", "rm", "shop").check()
+                self.assertEqual(up(), "file")
+                shop.panal("compose", "down").check()
+
     def test_a_service_keeps_the_image_that_compose_last_ran(self):
         shop = self.copy()
         shop.describe(web=service(image="app"))

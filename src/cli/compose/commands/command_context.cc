@@ -2,11 +2,15 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/text.h"
 #include "cli/compose/swarm/removal.h"
+#include "client/projects.h"
 #include "client/swarm.h"
 #include "compose/load/discovery.h"
+#include "project/model/release.h"
 
 namespace panal::compose {
 
@@ -21,8 +25,20 @@ LoadOptions load_options_from(const Args& global) {
   return out;
 }
 
+// As in a deployment, the shell overrides a stored variable, apart from HOME.
+static Result<> add_stored_variables(const client::Client& client, const ReadFile& read,
+                                     LoadOptions& options) {
+  TRY(const ProjectLocation location, locate_project(options, read));
+  TRY(const HomeRelease stored, client::read_local_release(client, location.name));
+  if (stored.content.empty()) return {};
+  TRY(project::Release release, decode_json<project::Release>(stored.content));
+  if (release.stored_variables.contains("HOME")) options.environment.erase("HOME");
+  options.environment.merge(release.stored_variables);
+  return {};
+}
+
 Result<Project> load_command_project(CommandContext& ctx, std::vector<std::string> services,
-                                     EnvFiles env_files) {
+                                     EnvFiles env_files, StoredVariables stored) {
   LoadOptions options = ctx.load_options;
   options.services = std::move(services);
   if (env_files == EnvFiles::kSkip) options.env_file_services = std::set<std::string>();
@@ -39,7 +55,12 @@ Result<Project> load_command_project(CommandContext& ctx, std::vector<std::strin
     options.keep_unused_resources = true;
     options.skip_consistency_check = true;
   }
-  TRY(Project project, load_local_project(options, warn));
+  const ReadFile read = with_cache(read_project_file);
+  const Result<> added =
+      stored == StoredVariables::kSkip ? Result<>{} : add_stored_variables(ctx.client, read, options);
+  TRY(Project project, load_project(options, read));
+  if (stored == StoredVariables::kRequire) TRYV(added);
+  std::ranges::for_each(project.warnings, warn);
   // Every container gets the proxy variables of config.json, unless its service sets them.
   project.default_environment = client::proxy_variables(ctx.config, ctx.client.address().host);
   if (ctx.ansi.empty()) ctx.ansi = project.variable("COMPOSE_ANSI");
@@ -108,7 +129,7 @@ static void warn_if_deployed_as_stack(const Context& ctx, const std::string& nam
 static Result<ProjectState> load_project_or_name(CommandContext& ctx,
                                                  const std::vector<std::string>& services) {
   ProjectState out;
-  auto project = load_command_project(ctx, services);
+  auto project = load_command_project(ctx, services, EnvFiles::kSkip, StoredVariables::kIfReadable);
   if (project) {
     out.project = std::move(*project);
     return out;

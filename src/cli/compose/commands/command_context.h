@@ -22,10 +22,13 @@ struct CommandContext : Context {
 LoadOptions load_options_from(const Args& global);
 // Whether the services' `env_file` entries are read. A Converger reads those that it needs later.
 enum class EnvFiles { kSkip, kRead };
+// Whether the variables apply that `panal deploy` has stored for the project on the daemon's node.
+enum class StoredVariables { kSkip, kIfReadable, kRequire };
 // Loads the command's project and prints its warnings. Naming `services` enables their profiles. The settings
 // in the project's `.env` file apply to `ctx`.
 Result<Project> load_command_project(CommandContext& ctx, std::vector<std::string> services,
-                                     EnvFiles env_files = EnvFiles::kSkip);
+                                     EnvFiles env_files = EnvFiles::kSkip,
+                                     StoredVariables stored = StoredVariables::kRequire);
 
 bool should_use_colors(const CommandContext& ctx);
 // Reads --timeout.

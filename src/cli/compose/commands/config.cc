@@ -204,7 +204,8 @@ Result<int> config_command(CommandContext& ctx) {
   const bool lists_names =
       std::ranges::any_of(kNameLists, [&](std::string_view flag) { return args.get_bool(flag); });
   TRY(Project project,
-      load_command_project(ctx, args.positional, lists_names ? EnvFiles::kSkip : EnvFiles::kRead));
+      load_command_project(ctx, args.positional, lists_names ? EnvFiles::kSkip : EnvFiles::kRead,
+                           StoredVariables::kSkip));
   const YamlNode& services = project.section("services");
   // The check for duplicate container names needs interpolated names. --variables skips interpolation too.
   if (!args.get_bool("no-consistency") && !args.get_bool("no-interpolate") && !args.get_bool("variables"))

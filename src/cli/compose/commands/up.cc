@@ -170,9 +170,12 @@ Result<UpOptions> parse_up_options(const Args& args) {
 Result<int> up_command(CommandContext& ctx) {
   const Args& args = ctx.args;
   TRY(UpOptions options, parse_up_options(args));
-  TRY(const Project project,
-      load_command_project(ctx, args.positional, args.get_bool("swarm") ? EnvFiles::kRead : EnvFiles::kSkip));
-  if (args.get_bool("swarm")) return deploy_to_swarm(ctx, project, options);
+  if (args.get_bool("swarm")) {
+    TRY(const Project stack,
+        load_command_project(ctx, args.positional, EnvFiles::kRead, StoredVariables::kSkip));
+    return deploy_to_swarm(ctx, stack, options);
+  }
+  TRY(const Project project, load_command_project(ctx, args.positional));
   options.remove_orphans = removes_orphans(args, project);
   // Only a new container can have new anonymous volumes.
   if (options.renew_anonymous_volumes && options.recreate == RecreatePolicy::kIfChanged)
