@@ -1,8 +1,6 @@
 #include "cli/deploy/checkout.h"
 
-#include <fcntl.h>
 #include <fmt/core.h>
-#include <unistd.h>
 
 #include <filesystem>
 
@@ -11,6 +9,7 @@
 #include "cli/compose/operations/local_files.h"
 #include "compose/spec/map_index.h"
 #include "dockerfile/ignore.h"
+#include "project/machine/local_disk.h"
 
 namespace panal::deploy {
 
@@ -55,20 +54,14 @@ class PlainFileCheck {
 
  private:
   // SOPS marks each value, so a mark that spans two chunks is not the only one.
-  Result<> check_content(const std::string& path) {
-    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    for (;;) {
-      const ssize_t size = file ? ::read(file.get(), chunk_.data(), chunk_.size()) : -1;
-      if (size <= 0) return size == 0 ? Result<>{} : fail(sys_error(errno, "read", path));
-      TRYV(check_is_plain_file(clean_path(path.substr(root_.size())),
-                               std::string_view(chunk_).substr(0, static_cast<size_t>(size))));
-    }
+  Result<> check_content(const std::string& path) const {
+    return project::local_disk().read(
+        path, std::bind_front(check_is_plain_file, clean_path(path.substr(root_.size()))));
   }
 
   const std::string root_;
   const PathPatterns ignored_;
   std::set<std::string> entered_;  // Links may form a cycle.
-  std::string chunk_ = std::string(1 << 20, '\0');
 };
 
 // `dockerfile` is empty for an additional context. The build reports patterns that are invalid.

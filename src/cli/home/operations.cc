@@ -8,6 +8,7 @@
 #include "client/images.h"
 #include "client/networks.h"
 #include "project/home/edit.h"
+#include "project/home/steps.h"
 #include "project/model/requests.h"
 #include "project/plan/neighbors.h"
 
@@ -62,22 +63,6 @@ static Result<> control_containers(const compose::Context& ctx, const project::H
   return compose::start_services(ctx, project, options);
 }
 
-// Restarts the containers that have lost the namespace of one that was started again, and then their guests.
-static Result<> rejoin_guests(project::Engine& engine, const std::string& name) {
-  TRY(std::vector<project::Container> owners, engine.list_containers(name));
-  for (size_t next = 0; next < owners.size(); ++next) {
-    const project::Container owner = owners[next];
-    TRY(const auto guests, engine.find("panal.joins", {owner.id}));
-    for (const project::Container& guest : guests) {
-      if (!owner.is_running() || !project::has_lost_namespace(guest, owner)) continue;
-      TRYV(engine.rejoin(guest.id, owner.id, owner.id));
-      TRY(Json restarted, engine.inspect(project::Resource::kContainer, guest.id));
-      owners.push_back(project::Container::decode(std::move(restarted)));
-    }
-  }
-  return {};
-}
-
 // As `compose -p PROJECT down` does. An overlay network belongs to the swarm, and may be another project's.
 static Result<JsonObject> remove_compose_project(const compose::Context& ctx, const std::string& name) {
   compose::Project project;
@@ -119,7 +104,13 @@ Result<JsonObject> run_operation(const compose::Context& ctx, const project::Mac
       request.action != ProjectAction::kRestart)
     return fail(Code::kInvalid, "a node has no such operation");
   TRYV(control_containers(ctx, home, request));
-  TRYV(rejoin_guests(machine.engine, request.project));
+
+  std::map<std::string, std::string> owners;
+  for (const auto& [service, containers] : home.containers)
+    for (const project::Container& container : containers) owners[container.id] = container.name;
+  project::Plan plan;
+  TRYV(project::plan_guests(machine.engine, owners, std::not_fn(&project::Container::is_running), plan));
+  TRYV(project::rejoin_guests(machine.engine, plan.guests));
   return JsonObject();
 }
 

@@ -8,11 +8,7 @@
 #include "compose/spec/scalars.h"
 
 namespace panal::compose {
-namespace {
 
-using Nodes = std::vector<YamlNode>;
-
-// Builds a map of strings, and omits the members whose text is empty.
 YamlNode make_string_map(const YamlMark& mark,
                          std::initializer_list<std::pair<std::string_view, std::string>> members) {
   YamlNode out = YamlNode::map(mark);
@@ -21,6 +17,10 @@ YamlNode make_string_map(const YamlMark& mark,
   }
   return out;
 }
+
+namespace {
+
+using Nodes = std::vector<YamlNode>;
 
 YamlNode make_port(const YamlMark& mark, const std::string& host, int target, const std::string& published,
                    const std::string& protocol) {

@@ -8,6 +8,9 @@
 
 namespace panal::compose {
 
+// Builds a map of strings, and omits the members whose text is empty.
+YamlNode make_string_map(const YamlMark& mark,
+                         std::initializer_list<std::pair<std::string_view, std::string>> members);
 // Returns the objects that `text` expands to. An error message has no position; the caller adds it.
 Result<std::vector<YamlNode>> expand_short_syntax(ShortSyntax syntax, const YamlNode& text);
 

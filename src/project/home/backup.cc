@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "base/path.h"
 #include "compose/spec/scalars.h"
@@ -132,7 +131,7 @@ class DirectoryRestorer {
     if (!is_removed) {
       TRYV(import_absent("/content"));
       TRYV(choose_release());
-      write_files();
+      TRYV(write_files());
       report_missing_files();
     }
     TRYV(merge_ledgers());
@@ -167,31 +166,33 @@ class DirectoryRestorer {
     release_ = relocate(std::move(release_), copy_.directory, {});
     if (release_.root.empty())
       std::tie(release_.directory, release_.root) = std::tie(copy_.directory, copy_.root);
-    for (const auto& [path, encoded] : release_.inputs.contents)
-      loaded_[path] = base64_decode(encoded).value_or("");
+    for (const auto& [path, encoded] : release_.inputs.contents) {
+      const std::string text = base64_decode(encoded).value_or("");
+      loaded_[path] = sha256_hex(text);
+      texts_[loaded_[path]] = text;
+    }
     return {};
   }
 
-  struct SourceFile {
-    FileKind kind = FileKind::kRegular;
-    ByteSource content = {};
-    bool is_private = false;
-  };
+  std::optional<ByteSource> find_content(const std::string& version) const {
+    if (!version.empty() && texts_.contains(digest_of(version)))
+      return bytes_of(texts_.at(digest_of(version)));
+    const auto own = find_stored_file(disk_, store_, version);
+    return own ? own : find_stored_file(disk_, saved_, version);
+  }
 
   // The copy has the edits since the release, unless the swarm has had another release since the backup.
-  std::map<std::string, SourceFile> list_files() const {
-    std::map<std::string, SourceFile> released, copied;
-    for (const auto& [path, file] : release_.files)
-      if (const auto content = find_stored_file(disk_, store_, file.version))
-        released[path] = {kind_of(file.version), *content, file.is_private || file.is_env};
-    for (const auto& [path, text] : loaded_)
-      if (SourceFile& file = released[path]; file.kind != FileKind::kLink)
-        file = {file.kind, bytes_of(text), file.is_private || may_be_env_file(path)};
+  Manifest list_files() const {
+    Manifest files = release_.files;
+    std::erase_if(files, [this](const auto& entry) { return !find_content(entry.second.version); });
+    for (const auto& [path, digest] : loaded_)
+      if (ReleaseFile& file = files[path]; !is_link(file.version)) {
+        file.version = (file.version.starts_with('x') ? 'x' : 'f') + digest;
+        file.is_env |= may_be_env_file(path);
+      }
     for (const auto& [path, version] : copy_.files)
-      if (const auto content = find_stored_file(disk_, saved_, version))
-        copied[path] = {kind_of(version), *content, released.contains(path) && released.at(path).is_private};
-    (is_copy_current_ ? copied : released).merge(is_copy_current_ ? released : copied);
-    return is_copy_current_ ? copied : released;
+      if (find_content(version) && (is_copy_current_ || !files.contains(path))) files[path].version = version;
+    return files;
   }
 
   // Returns the directories above the path that are absent, the outermost first.
@@ -221,36 +222,46 @@ class DirectoryRestorer {
     return access;
   }
 
-  Result<> write_file(const std::string& path, const SourceFile& file) const {
+  Result<> write_file(const Ledger& planned, const std::string& path, const std::string& version) const {
     for (const std::string& parent : list_absent_parents(path))
       TRYV(disk_.make_owned_directory(
           parent, copy_.access.contains(parent) ? copy_.access.at(parent) : FileAccess{.mode = 0755}));
-    return disk_.write(is_within(path, release_.root) ? release_.root : compose::parent_dir(path), path,
-                       file.kind, file.content, choose_access(path, file.is_private));
+    return disk_.write(planned.root, path, kind_of(version), *find_content(version),
+                       choose_access(path, planned.private_files.contains(path)));
+  }
+
+  // A restore replaces no file, so all are seeds. A file outside the project's root needs a goal of its own.
+  std::map<std::string, Goal> make_goals(const Manifest& files, bool are_links) const {
+    std::map<std::string, Goal> goals;
+    for (auto [path, file] : files) {
+      if (is_link(file.version) != are_links || leads_into(disk_, path, request_.excluded)) continue;
+      const std::string root = is_within(path, release_.root) ? release_.root : compose::parent_dir(path);
+      file.is_seed = true;
+      goals.try_emplace(root, Release{.directory = root, .root = root}).first->second.intent.seeds[path] =
+          file;
+    }
+    return goals;
   }
 
   // It writes as many as it can.
-  void write_files() {
+  Result<> write_files() {
     const DataDirectories data(release_);
-    const std::map<std::string, SourceFile> files = list_files();
+    const Manifest files = list_files();
     std::vector<std::string> errors;
     // Other paths may lead through the links.
     for (const bool are_links : {true, false})
-      for (const auto& [path, file] : files) {
-        if ((file.kind == FileKind::kLink) != are_links || leads_into(disk_, path, request_.excluded) ||
-            !disk_.read_version(path).empty())
-          continue;
-        if (must_wait(path)) {
-          is_waiting_ = true;
-          continue;
-        }
-        const Result<> written =
-            data.contains(path)
-                ? fail(Code::kNotFound, path + " belongs to a writable mount, which has not returned with it")
-                : write_file(path, file);
-        if (!written) errors.push_back(written.error().message);
+      for (const auto& [root, goal] : make_goals(files, are_links)) {
+        TRY(const Plan plan, make_plan(machine_, store_, HomeState(), goal));
+        for (const auto& [path, version] : plan.ledger.pending)
+          if (must_wait(path))
+            is_waiting_ = true;
+          else if (data.contains(path))
+            errors.push_back(path + " belongs to a writable mount, which has not returned with it");
+          else if (const Result<> written = write_file(plan.ledger, path, version); !written)
+            errors.push_back(written.error().message);
       }
     if (!errors.empty()) note("lacks {} of its files: {}", errors.size(), errors.front());
+    return {};
   }
 
   void report_missing_files() {
@@ -306,9 +317,9 @@ class DirectoryRestorer {
   // For a backup without a ledger. The env files may be the node's own, so they get no record.
   Ledger describe_release() const {
     Ledger ledger{.directory = release_.directory, .root = release_.root};
-    for (const auto& [path, text] : loaded_)
+    for (const auto& [path, digest] : loaded_)
       if (!release_.manifest.empty() && !may_be_env_file(path))
-        ledger.files[path] = {static_cast<char>(FileKind::kRegular) + sha256_hex(text)};
+        ledger.files[path] = {static_cast<char>(FileKind::kRegular) + digest};
     return ledger;
   }
 
@@ -321,7 +332,8 @@ class DirectoryRestorer {
   DirectoryCopy copy_;
   bool is_copy_current_ = false, is_waiting_ = false;
   Release release_;
-  std::map<std::string, std::string> loaded_;  // the texts that the release was loaded from, by path
+  std::map<std::string, std::string> loaded_;  // the digests of what the release was loaded from, by path
+  std::map<std::string, std::string> texts_;   // of those files, by digest
   HomeBackupResponse out_;
 };
 

@@ -8,6 +8,7 @@
 #include "compose/load/discovery.h"
 #include "compose/plan/convert.h"
 #include "project/home/directory.h"
+#include "project/plan/files.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::project {
@@ -133,8 +134,7 @@ std::vector<std::string> order_inputs(const std::map<std::string, std::string>& 
   std::vector<std::string> paths = project ? project->files : std::vector<std::string>();
   std::erase_if(paths, [&contents](const std::string& path) { return !contents.contains(path); });
   for (const auto& [path, content] : contents) paths.push_back(path);
-  std::ranges::stable_partition(
-      paths, [](const std::string& path) { return path.ends_with(".yaml") || path.ends_with(".yml"); });
+  std::ranges::stable_partition(paths, std::not_fn(may_be_env_file));
   return paths;
 }
 

@@ -255,7 +255,7 @@ class OrderRunner {
     std::vector<std::string> resumed = select_started(order_.resumed);
     std::erase_if(resumed, [this](const std::string& name) { return !home_.containers.contains(name); });
     if (result) result = steps.start(resumed);
-    const Result<> rejoined = steps.rejoin(ledger_.guests);
+    const Result<> rejoined = rejoin_guests(machine_.engine, ledger_.guests);
     TRYV(store_.write_ledger(ledger_));
     return result ? rejoined : result;
   }

@@ -201,10 +201,10 @@ Result<> ContainerSteps::start(const std::vector<std::string>& services) {
   return services.empty() ? Result<>{} : engine_.start(lifecycle_, services);
 }
 
-Result<> ContainerSteps::rejoin(std::vector<Guest>& guests) {
+Result<> rejoin_guests(Engine& engine, std::vector<Guest>& guests) {
   Result<> result;
-  const auto inspect = [this](const std::string& name) {
-    return Container::decode(engine_.inspect(Resource::kContainer, name).value_or(nullptr));
+  const auto inspect = [&engine](const std::string& name) {
+    return Container::decode(engine.inspect(Resource::kContainer, name).value_or(nullptr));
   };
   std::erase_if(guests, [&](const Guest& entry) {
     const Container guest = inspect(entry.id), owner = inspect(entry.owner);
@@ -215,7 +215,7 @@ Result<> ContainerSteps::rejoin(std::vector<Guest>& guests) {
           !id.empty() && inspect(id).id.empty())
         former = id;
     const bool is_intact = former == owner.id && guest.is_running() && !has_lost_namespace(guest, owner);
-    const Result<> joined = is_intact ? Result<>{} : engine_.rejoin(guest.id, former, owner.id);
+    const Result<> joined = is_intact ? Result<>{} : engine.rejoin(guest.id, former, owner.id);
     // If the owner has just exited, that is the failure to report.
     if (!joined && result && inspect(owner.id).is_running())
       result = fail(wrap("restart " + guest.name, joined.error()));

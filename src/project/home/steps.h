@@ -9,6 +9,8 @@ namespace panal::project {
 Result<> prepare_writes(const Machine& machine, const Store& store, const Release& release, const Plan& plan);
 // Makes the ledger's pending writes, also those of an attempt that was interrupted, and stores it.
 Result<> finish_writes(const Machine& machine, const Store& store, Ledger& ledger);
+// Restarts the guests whose owners run again, and removes them from the list.
+Result<> rejoin_guests(Engine& engine, std::vector<Guest>& guests);
 
 class ContainerSteps {
  public:
@@ -21,8 +23,6 @@ class ContainerSteps {
   // Gives these services their containers, and stops those that have to restart. It starts none.
   Result<> converge(const std::vector<std::string>& services);
   Result<> start(const std::vector<std::string>& services);
-  // Restarts the guests whose owners run again, and removes them from the list.
-  Result<> rejoin(std::vector<Guest>& guests);
 
  private:
   std::vector<Container> list_obsolete() const;

@@ -4,6 +4,7 @@
 
 #include "compose/dependencies.h"
 #include "compose/plan/convert.h"
+#include "compose/spec/short_syntax.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
@@ -31,12 +32,6 @@ void append_item(YamlNode& parent, std::string_view key, YamlNode item) {
   YamlNode& list = parent.at(key);
   if (!list.is_list()) list = YamlNode::list();
   list.items.push_back(std::move(item));
-}
-
-YamlNode make_string_map(std::initializer_list<std::pair<std::string_view, std::string>> entries) {
-  YamlNode map = YamlNode::map();
-  for (const auto& [key, text] : entries) map.at(key) = YamlNode::string(text);
-  return map;
 }
 
 // The swarm reads a service's routes and its port check in `deploy.labels`.
@@ -83,11 +78,12 @@ class SwarmPartBuilder {
     const std::string relative = source.starts_with(dir + "/") ? source.substr(dir.size()) : target;
     const std::string key = "file-" + digest_(relative).substr(0, kFileKeyDigits);
     ensure_map(out_.project.model, section).at(key) =
-        make_string_map({{"name", scoped_name(out_.project.name, key)}, {"file", source}});
+        make_string_map({}, {{"name", scoped_name(out_.project.name, key)}, {"file", source}});
     out_.files[source] = base64_decode(file.content).value_or("");
-    append_item(service, section,
-                make_string_map(
-                    {{"source", key}, {"target", target}, {"mode", file.is_executable ? "0555" : "0444"}}));
+    append_item(
+        service, section,
+        make_string_map(
+            {}, {{"source", key}, {"target", target}, {"mode", file.is_executable ? "0555" : "0444"}}));
   }
 
   void replace_small_mounts(YamlNode& service) {
@@ -103,7 +99,7 @@ class SwarmPartBuilder {
       }
       // A mounted directory hides the image's own files.
       if (!files->second.front().path.empty())
-        kept.push_back(make_string_map({{"type", "tmpfs"}, {"target", target}}));
+        kept.push_back(make_string_map({}, {{"type", "tmpfs"}, {"target", target}}));
       for (const SmallFile& file : files->second) {
         const std::string below = file.path.empty() ? "" : "/" + file.path;
         add_file(service, source + below, target + below, file);

@@ -46,6 +46,34 @@ bool has_lost_namespace(const Container& container, const Container& owner) {
   });
 }
 
+// A guest may have guests of its own. One that is found together with its owner was created after it.
+Result<> plan_guests(const Engine& engine, std::map<std::string, std::string> owners,
+                     const std::function<bool(const Container&)>& is_exempt, Plan& plan) {
+  for (std::set<std::string> seen; !owners.empty();) {
+    std::vector<std::string> ids;
+    ids.reserve(owners.size());
+    for (const auto& [id, name] : owners) ids.push_back(id);
+    TRY(std::vector<Container> found, engine.find("panal.joins", ids));
+    std::ranges::stable_sort(found, {}, &Container::created);
+    std::map<std::string, std::string> next;
+    for (const Container& guest : found)
+      for (const NamespaceKind& kind : kNamespaceKinds) {
+        const auto owner = owners.find(find_namespace_owner(guest.inspected, kind));
+        if (owner == owners.end() || is_exempt(guest) || !seen.insert(guest.id).second) continue;
+        if (owner->second.empty())
+          plan.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
+                                       fmt::format("The container {} loses its {}, because the container "
+                                                   "that it shares that with is stopped or removed.",
+                                                   guest.name, kind.name)});
+        else
+          plan.guests.push_back({guest.id, guest.name, owner->second});
+        next[guest.id] = owner->second.empty() ? "" : guest.name;
+      }
+    owners = std::move(next);
+  }
+  return {};
+}
+
 namespace {
 
 class NeighborPlanner {
@@ -68,7 +96,9 @@ class NeighborPlanner {
     TRY(const auto conflicts,
         find_port_conflicts(engine_, claims, std::bind_front(&NeighborPlanner::is_own, this)));
     plan_.obstacles.insert(plan_.obstacles.end(), conflicts.begin(), conflicts.end());
-    TRYV(find_guests());
+    TRYV(plan_guests(
+        engine_, list_interrupted(),
+        [this](const Container& guest) { return !guest.is_active() || is_own(guest); }, plan_));
     return add_waiting_guests();
   }
 
@@ -124,35 +154,6 @@ class NeighborPlanner {
       const bool is_intact = has_joined && !has_lost_namespace(guest, owner);
       if (guest.is_running() && !is_intact && std::ranges::count(plan_.guests, waiting.id, &Guest::id) == 0)
         plan_.guests.push_back(waiting);
-    }
-    return {};
-  }
-
-  // A guest may have guests of its own.
-  Result<> find_guests() {
-    std::map<std::string, std::string> owners = list_interrupted(), seen = owners;
-    while (!owners.empty()) {
-      std::vector<std::string> ids;
-      ids.reserve(owners.size());
-      for (const auto& [id, name] : owners) ids.push_back(id);
-      TRY(const std::vector<Container> found, engine_.find("panal.joins", ids));
-      std::map<std::string, std::string> next;
-      for (const Container& guest : found)
-        for (const NamespaceKind& kind : kNamespaceKinds) {
-          const auto owner = owners.find(find_namespace_owner(guest.inspected, kind));
-          if (owner == owners.end() || !guest.is_active() || is_own(guest) ||
-              !seen.emplace(guest.id, guest.name).second)
-            continue;
-          if (owner->second.empty())
-            plan_.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
-                                          fmt::format("The container {} loses its {}, because the container "
-                                                      "that it shares that with is stopped or removed.",
-                                                      guest.name, kind.name)});
-          else
-            plan_.guests.push_back({guest.id, guest.name, owner->second});
-          next[guest.id] = owner->second.empty() ? "" : guest.name;
-        }
-      owners = std::move(next);
     }
     return {};
   }

@@ -15,6 +15,10 @@ Result<std::vector<Error>> find_port_conflicts(const Engine& engine, const std::
 // Whether the container runs without a namespace that it should share with `owner`, or could not start.
 bool has_lost_namespace(const Container& container, const Container& owner);
 
+// Adds the containers that share a namespace with `owners` to the plan. Those are the names under which they
+// run again, by ID, or empty ones.
+Result<> plan_guests(const Engine& engine, std::map<std::string, std::string> owners,
+                     const std::function<bool(const Container&)>& is_exempt, Plan& plan);
 // Adds the guests, and the names and ports that are taken. The plan must have its services.
 Result<> plan_neighbors(const PlanInput& input, Plan& plan);
 

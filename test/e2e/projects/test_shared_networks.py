@@ -65,6 +65,17 @@ class SharedNetworkTest(ProjectCase):
         vpn.describe(other=service())
         self.assertFails(vpn.deploy(), "arr-p-1 loses its network")
 
+    def test_a_restart_in_the_browser_restarts_the_guests_and_theirs(self):
+        self.start_both()
+        self.panal("run", "-d", "--name", "plain", "--stop-signal", "KILL", "--network", "container:arr-p-1", "alpine", "sleep", "999").check()
+        self.addCleanup(self.panal, "rm", "-f", "plain")
+        browser, before = test_browser.Browser(self.manager.api), runs(self.manager, "arr")
+        browser.check("start", "vpn")
+        self.assertEqual(runs(self.manager, "arr"), before)
+        browser.check("restart", "vpn")
+        self.assert_works(self.manager)
+        self.assertTrue(has_network(self.manager, "plain"))
+
     def test_a_deployment_recreates_a_container_that_has_lost_its_network(self):
         vpn, arr = self.start_both()
         self.panal("restart", "gluetun").check()
