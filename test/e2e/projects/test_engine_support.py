@@ -30,7 +30,7 @@ class LastRunTest(OwnHostCase):
         del new["Config"]["Labels"]["token"]
         with open(self.path) as file:
             self.assertEqual(json.load(file), {"Image": new["Image"], "Config": {"Image": "alpine", "Labels": new["Config"]["Labels"]},
-                                               "Created": new["Created"], "Mounts": new["Mounts"], "State": {"StartedAt": new["State"]["StartedAt"]}})
+                                               "Created": new["Created"], "HostConfig": {"Mounts": []}, "Mounts": new["Mounts"], "State": {"StartedAt": new["State"]["StartedAt"]}})
         self.assertEqual(os.stat(self.path).st_mode & 0o777, 0o600)
 
     def test_other_containers_leave_nothing(self):
