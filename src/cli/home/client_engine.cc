@@ -1,5 +1,7 @@
 #include "cli/home/client_engine.h"
 
+#include <netinet/in.h>
+
 #include "cli/compose/operations/images.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
@@ -8,6 +10,7 @@
 #include "client/networks.h"
 #include "client/swarm.h"
 #include "client/volumes.h"
+#include "sys/loop/socket_address.h"
 
 namespace panal::home {
 
@@ -64,6 +67,17 @@ class ClientEngine final : public project::Engine {
     const auto client = client_.with_api_version("1.53", "the origin of an image");
     const auto image = client ? client->images().inspect_raw(image_id) : fail(client.error());
     return image && array_at(*image, {"Identity", "Pull"}).empty();
+  }
+
+  // SO_REUSEADDR passes over the connections that a server has left behind.
+  bool is_port_bound(const std::string& address, uint16_t port, bool is_udp) const override {
+    const Result<SocketAddress> local = SocketAddress::parse({address, port});
+    const Fd probe(local ? ::socket(local->family(), (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0)
+                         : -1);
+    const int reuses = is_udp ? 0 : 1, one = 1;
+    ::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+    ::setsockopt(probe.get(), IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
+    return probe && ::bind(probe.get(), local->get(), local->size) != 0 && errno == EADDRINUSE;
   }
 
   // A worker does not know its labels, and a machine outside a swarm is about to become its manager.

@@ -74,6 +74,10 @@ class Engine {
                                const std::vector<compose::InjectedFile>& files) const = 0;
   // Whether the node has the image, and no registry has provided it.
   virtual bool is_local_only(const std::string& image_id) const = 0;
+  // Whether any process of this machine has bound the port. An empty address stands for all.
+  virtual bool is_port_bound(const std::string& /*address*/, uint16_t /*port*/, bool /*is_udp*/) const {
+    return false;
+  }
   // Returns what the node knows of its attributes, by their names in a placement constraint.
   virtual std::map<std::string, std::string> describe_node() const = 0;
 

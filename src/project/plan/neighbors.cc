@@ -87,15 +87,12 @@ class NeighborPlanner {
       const ServiceStep& step = plan_.services.at(service.name);
       if (!step.change) continue;
       TRYV(check_names(service, step));
-      const Json request = parse_request(service.request);
-      for (const auto& [inner, bindings] : object_at(request, {"HostConfig", "PortBindings"}))
-        for (const Json& binding : array_at(bindings, {}))
-          claims.push_back({service.name, string_at(binding, {"HostPort"}), split(inner, '/').back(),
-                            string_at(binding, {"HostIp"})});
+      add_claims(service.name, parse_request(service.request), claims);
     }
     TRY(const auto conflicts,
         find_port_conflicts(engine_, claims, std::bind_front(&NeighborPlanner::is_own, this)));
     plan_.obstacles.insert(plan_.obstacles.end(), conflicts.begin(), conflicts.end());
+    TRYV(check_host_ports(claims));
     TRYV(plan_guests(
         engine_, list_interrupted(),
         [this](const Container& guest) { return !guest.is_active() || is_own(guest); }, plan_));
@@ -107,6 +104,41 @@ class NeighborPlanner {
     return container.project == input_.store.project() && !container.is_one_off &&
            (plan_.services.contains(container.service) ||
             std::ranges::count(input_.goal.obsolete, container.service) > 0);
+  }
+
+  // `container` is a request, or an inspected container.
+  static void add_claims(const std::string& service, const Json& container, std::vector<PortClaim>& claims) {
+    for (const auto& [inner, bindings] : object_at(container, {"HostConfig", "PortBindings"}))
+      for (const Json& binding : array_at(bindings, {}))
+        claims.push_back({service, string_at(binding, {"HostPort"}), split(inner, '/').back(),
+                          string_at(binding, {"HostIp"})});
+  }
+
+  // The plan may free a port of the project itself. With swarm services or the host's network, that may be
+  // any.
+  Result<> check_host_ports(const std::vector<PortClaim>& claims) {
+    if (input_.home.previous && !input_.home.previous->swarm_services.empty()) return {};
+    std::vector<PortClaim> own;
+    for (const auto& [service, containers] : input_.home.containers)
+      for (const Container& container : containers) {
+        if (!container.is_active()) continue;
+        if (string_at(container.inspected, {"HostConfig", "NetworkMode"}) == "host") return {};
+        add_claims(service, container.inspected, own);
+      }
+    for (const PortClaim& claim : claims) {
+      const auto port = static_cast<uint16_t>(parse_int(claim.port).value_or(0));
+      if (port == 0 || claim.protocol == "sctp" || std::ranges::count(own, claim.port, &PortClaim::port) > 0)
+        continue;
+      if (!engine_.is_port_bound(claim.address, port, claim.protocol == "udp")) continue;
+      TRY(const auto publishers, engine_.find("publish", {claim.port + "/" + claim.protocol}));
+      if (publishers.empty())
+        plan_.obstacles.push_back(
+            {Code::kConflict,
+             fmt::format("service {} publishes port {}, which a process of the node uses", claim.service,
+                         claim.port),
+             &compose::kAbsentResource});
+    }
+    return {};
   }
 
   Result<> check_names(const ResolvedService& service, const ServiceStep& step) {

@@ -1,7 +1,9 @@
 """`panal deploy` in a project's directory on its own node."""
 
 import os
+import socket
 
+import net
 from case import OwnHostCase
 from panal_cli import PANAL
 from projects.fixture import Copy, ProjectCase, containers, runs, service
@@ -226,6 +228,22 @@ class AtHomeTest(ProjectCase):
         shop.describe(db=service(deploy={"replicas": 2}, volumes=["./small:/data"], ports=["8080:80"]))
         self.assertFails(shop.deploy("--yes"), "cannot all publish port 8080", "because it uses the bind mount")
         self.assertEqual(runs(self.manager), before)
+
+    def test_a_port_of_a_process_is_refused_before_a_container_stops(self):
+        shop = self.copy()
+        shop.describe(web=service(ports=["8080:80"]))
+        shop.deploy().check()
+        before = runs(self.manager)
+        with net.make_socket(self.manager, netns="host") as server, net.make_socket(self.manager, socket.SOCK_DGRAM, "host") as resolver:
+            server.bind(("127.0.0.2", 8081))
+            server.listen()
+            resolver.bind(("127.0.0.2", 8082))
+            for port in ("8081:80", "127.0.0.2:8081:80", "8082:80/udp"):
+                shop.describe(web=service(ports=["8080:80", port]))
+                self.assertFails(shop.deploy("--yes"), "which a process of the node uses")
+            self.assertEqual(runs(self.manager), before)
+            shop.describe(web=service(ports=["8080:80", "127.0.0.1:8081:80", "8081:80/udp", "8082:80"]))
+            shop.deploy().check()
 
     def test_likely_mistakes_need_an_answer(self):
         shop = self.copy()
