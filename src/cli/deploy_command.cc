@@ -59,9 +59,9 @@ Result<> check_repository_flags(const Args& args) {
   if (args.get_bool("follow") && args.get_bool("pull"))
     return fail(Code::kInvalid,
                 "--follow deploys only commits: to update the images once, use --pull without it");
-  if (args.has("directory") && names_repository(args))
+  if (args.get_bool("follow") && args.has("directory"))
     return fail(Code::kInvalid,
-                "--directory does not apply to a URL: deploy the project once from that directory");
+                "--follow keeps a project's directory: to change that, use --directory without it");
   if (args.has("user") && (!args.get_bool("follow") || args.get("user").empty()))
     return fail(Code::kInvalid, "--user needs a name, and --follow");
   return {};

@@ -80,6 +80,7 @@ class TemporaryDirectory {
 Result<int> deploy_directory(const compose::Context& ctx, deploy::ProjectOptions project,
                              const deploy::ProjectOptions& flags, const compose::DeployOptions& options) {
   project.node = flags.node;
+  project.directory = flags.directory;
   project.pulls = flags.pulls;
   project.is_dry_run = flags.is_dry_run;
   project.accepts_all = flags.accepts_all;
@@ -112,6 +113,8 @@ Result<int> deploy_once(cli::Session& session, const GitSource& source, const st
   if (!fetched.error.empty()) return fail(Code::kInvalid, fetched.error);
   std::vector<std::string> directories = find_project_directories(fetched.tree, source);
   if (directories.empty()) return fail(no_project_error(source));
+  if (directories.size() > 1 && !flags.directory.empty())
+    return fail(Code::kInvalid, "--directory needs a URL that names a single project");
 
   deploy::Checkout checkout(root, repository.url, fetched.commit, fetched.time);
   // A machine that is no manager follows nothing.

@@ -83,8 +83,28 @@ class DirectoryChooser {
     const bool is_present = (home_.is_deployed && !home_.is_elsewhere) || !home_.containers.empty();
     if (known.empty() || !volume.empty() || (!is_present && (is_local || !disk_.exists(known))))
       return is_local ? source_.directory : name_new_directory();
-    if (!is_local || is_source(known)) return known;
-    return choose_between_local_directories();
+    if (is_source(known)) return known;
+    if (is_local) return choose_between_local_directories();
+    if (is_present && is_gone() && has_had_files())
+      return fail(
+          Code::kConflict,
+          fmt::format("the project {0} runs from {1}, which is gone. If its disk is absent, mount that. "
+                      "Otherwise, run \"panal deploy\" once with --directory, also for the URL of a "
+                      "repository, and name the path that it has now, or {1} to create it again",
+                      store_.project(), known));
+    return known;
+  }
+
+  bool is_gone() const {
+    return !is_in_data_root(machine_, home_.directory) && is_directory_gone(disk_, home_);
+  }
+
+  // A tool such as Portainer has the Compose files only inside its own container.
+  bool has_had_files() const {
+    const auto has_vanished = [this](const std::string& path) {
+      return is_within(path, home_.directory) && !disk_.exists(path);
+    };
+    return !home_.awaits_source() || std::ranges::any_of(home_.list_mounted_paths(), has_vanished);
   }
 
   Result<std::string> choose_between_local_directories() {
@@ -96,7 +116,7 @@ class DirectoryChooser {
                       "--directory {1} to send the files there. If this is another project, name it with -p",
                       store_.project(), known, other, cause));
     };
-    if (!is_in_data_root(machine_, known) && is_directory_gone(disk_, home_)) {
+    if (is_gone()) {
       if (!find_data_below(known).empty())
         return refuse("which is gone, and " + other + " may lack its latest data");
       out_.consequences.push_back(

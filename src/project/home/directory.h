@@ -14,7 +14,8 @@ struct DirectoryChoice {
 //
 // 1. The one that the request names.
 // 2. That from which its containers have last run, unless it is in a volume. A source on this machine takes
-//    its place if it is gone and had no data. Fails if the source may be a copy of it, or has its data.
+//    its place if it is gone and had no data. Fails if the source may be a copy of it, or has its data, and
+//    for any other source if it is gone.
 // 3. That of a source on this machine.
 // 4. The one that it had before it was removed.
 // 5. A new one in the data root, which the projects of a repository share.

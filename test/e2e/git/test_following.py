@@ -233,6 +233,23 @@ class CommitTest(GitCase):
         self.assertFails(deploy_once(), "conf/text differs on the node")
         self.assertEqual(home.read("conf/text"), "edited")
 
+    def test_a_commit_is_refused_until_a_renamed_directory_is_named(self) -> None:
+        self.repository.push({"apps/site/compose.yaml": SITE, "apps/site/conf/text": "one"})
+        self.form_swarm()
+        self.clone()
+        Copy(self.manager, "/home/user/home/apps/site").panal("compose", "up", "-d").check()
+        self.follow("--yes").check()
+        self.manager.exec("site-web-1", "touch", "/data/orders").check()
+        self.manager.run_in("mv", "/home/user/home", "/home/user/moved").check()
+        self.repository.push({"apps/site/conf/text": "two"})
+        self.assertRegex(self.sync().out, "site: failed .* /home/user/home/apps/site, which is gone.* --directory")
+        self.manager.run_in("env", "-i", "PATH=/usr/bin", PANAL, "-H", "unix://" + self.manager.socket, "deploy", self.url + "#main:apps/site",
+                            "--token-file", self.token_file, "--directory", "/home/user/moved/apps/site").check()
+        self.panal("git", "redeploy", "site").check()
+        self.assertEqual(self.states(), {"site": "current"})
+        self.assertEqual(self.manager.exec("site-web-1", "sh", "-c", "ls /data; cat /conf/text").out.split(), ["orders", "two"])
+        self.assertFalse(os.path.exists(self.manager.path("/home/user/home")))
+
 
 class SharedStateTest(GitCase):
     def test_projects_that_share_a_directory_get_their_own_files_and_a_true_undo(self) -> None:

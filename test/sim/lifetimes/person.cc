@@ -148,8 +148,14 @@ void Person::deploy() {
   const Outcome outcome = commands_.run(command);
   const bool is_elsewhere =
       command.via == Via::kHome && here_ != world_.directory && !world_.directory.empty();
-  if (is_elsewhere && outcome.ending == Ending::kRefused && outcome.error &&
-      outcome.error->code == Code::kConflict) {
+  const bool is_moved = command.via != Via::kHome && !world_.directory.empty() && !has_file(world_.directory);
+  const bool has_conflict =
+      outcome.ending == Ending::kRefused && outcome.error && outcome.error->code == Code::kConflict;
+  if (has_conflict && is_moved && has_file(here_)) {
+    world_.count("a deployment into a directory that is gone is refused");
+    command.chosen_directory = here_;
+    commands_.run(command);
+  } else if (has_conflict && is_elsewhere) {
     world_.count("a deployment in a copy is refused");
     command.chosen_directory = random_.chance(0.8) || !has_file(world_.directory) ? here_ : world_.directory;
     commands_.run(command);
