@@ -15,6 +15,8 @@ namespace {
 // A directory with more entries has data, and these are enough to show how recent that is.
 constexpr size_t kMaxExaminedEntries = 2000;
 constexpr Duration kFileTimeGranularity = 2s;
+// The service has started without its directory, so whichever has that path later is another one.
+constexpr uint64_t kVanishedInode = 0;
 
 struct Storage {
   enum class State { kAbsent, kEmpty, kFilled, kRemote /* a share, a plugin's or a cluster volume */ };
@@ -23,6 +25,8 @@ struct Storage {
 
   bool has_data() const { return state >= State::kFilled; }
 };
+
+using Targets = std::set<std::string>;  // paths in a container
 
 // Where a service has had its data.
 struct Earlier {
@@ -48,12 +52,18 @@ class DataPlanner {
   }
 
   Result<> run() {
+    record_inode(release_.directory);
     for (const ResolvedService& service : release_.services) TRYV(check_at_home(service));
     for (const auto& [name, data] : release_.swarm_data) TRYV(check_in_swarm(name, data));
     return {};
   }
 
  private:
+  void record_inode(const std::string& path) {
+    if (const FileStatus status = disk_.target_status(path); status.is_directory())
+      plan_.ledger.inodes[path] = status.inode;
+  }
+
   // The files that Panal has written are no data.
   Storage examine_path(const std::string& path) const {
     const auto& records = home_.ledger.files;
@@ -94,6 +104,11 @@ class DataPlanner {
     return last;
   }
 
+  bool is_older(const Storage& storage, const Storage& other) const {
+    return !storage.path.empty() && other.state == Storage::State::kFilled &&
+           find_last_change(other.path) > find_last_change(storage.path) + kFileTimeGranularity;
+  }
+
   // A new service may be a removed one under another name, and a new project may be another project.
   Earlier find_earlier(const std::string& service) const {
     const std::optional<Release>& previous = home_.previous;
@@ -129,40 +144,38 @@ class DataPlanner {
                                   : mount.location();
   }
 
-  // A container also inherits the anonymous volume of a later image that was undone or rolled back.
-  bool has_used(const Container& run, const std::string& target) const {
-    const auto mount = run.sources.find(target);
-    if (mount == run.sources.end() || !mount->second.is_anonymous()) return mount != run.sources.end();
-    const Json image = input_.machine.engine.inspect(Resource::kImage, run.image_id).value_or(nullptr);
-    return image.is_null() ||
-           std::ranges::any_of(object_at(image, {"Config", "Volumes"}), [&mount](const auto& entry) {
-             return clean_absolute_path(entry.key()) == mount->first;
-           });
+  // Returns the paths of the image's volumes, or nothing if the node lacks the image.
+  Result<std::optional<Targets>> list_declared_volumes(const std::string& image_id) const {
+    TRY(const Json image,
+        image_id.empty() ? Json() : input_.machine.engine.inspect(Resource::kImage, image_id));
+    if (image.is_null()) return std::nullopt;
+    Targets targets;
+    for (const auto& [path, empty] : object_at(image, {"Config", "Volumes"}))
+      targets.insert(clean_absolute_path(path));
+    return targets;
   }
 
   Result<> check_at_home(const ResolvedService& service) {
     const ServiceStep& step = plan_.services.at(service.name);
     Json request = parse_request(service.request);
     Earlier earlier = find_earlier(service.name);
-    const Mounts written = list_mounts(request);
-    if (earlier.run) inherit_volumes(request, earlier.mounts);
+    const Mounts in_file = release_.is_captured ? Mounts() : list_mounts(request);
+    // A container that has never started keeps or passes on its own anonymous volumes.
+    const bool is_unused = earlier.run && earlier.run->id.empty() && home_.containers.contains(service.name);
+    if (earlier.run)
+      inherit_volumes(request,
+                      is_unused ? home_.containers.at(service.name).front().sources : earlier.mounts);
     Mounts now = list_mounts(request);
-    TRY(const Json image, step.makes_containers() && !service.image_id.empty()
-                              ? input_.machine.engine.inspect(Resource::kImage, service.image_id)
-                              : Json());
-    std::vector<std::string> new_volumes;
-    for (const auto& [path, empty] : object_at(image, {"Config", "Volumes"})) {
-      const std::string target = clean_absolute_path(path);
-      if (find_at(request, {"HostConfig", "Tmpfs", target})) continue;
-      const bool is_anonymous = now.try_emplace(target, "", true).first->second.is_anonymous();
-      const bool is_in_file = !release_.is_captured && written.contains(target);
-      if (is_anonymous && !is_in_file && earlier.run && !has_used(*earlier.run, target))
-        new_volumes.push_back(target);
-    }
+    TRY(std::optional<Targets> declared,
+        list_declared_volumes(step.makes_containers() ? service.image_id : ""));
+    for (const std::string& target : declared.value_or(Targets()))
+      if (!find_at(request, {"HostConfig", "Tmpfs", target})) now.try_emplace(target, "", true);
     if (earlier.mounts.empty() && !earlier.run) earlier.mounts = find_mounts_of_removed_services(now);
 
     const bool starts = step.change && step.change->action != ContainerAction::kConnect;
     const bool borrows_mounts = !array_at(request, {"HostConfig", "VolumesFrom"}).empty();
+    for (const auto& [target, mount] : now)
+      if (mount.is_path() && mount.is_writable) record_inode(mount.source);
     bool has_data = false;
     for (const auto& [target, mount] : earlier.mounts) {
       const Mount* next = now.contains(target) ? &now.at(target) : nullptr;
@@ -173,19 +186,57 @@ class DataPlanner {
       TRY(const Storage old, earlier.is_elsewhere ? Storage{Storage::State::kRemote} : examine(mount));
       TRY(const Storage coming, next && !old.has_data() ? examine(*next) : Storage());
       has_data |= mount.is_writable && (old.has_data() || coming.has_data());
+      if (next && *next == Mount{old.path, true} && has_vanished(earlier, target, old))
+        plan_.ledger.inodes[mount.source] = kVanishedInode;
       TRYV(check_mount(service.name, earlier, target, old, now));
     }
-    for (const std::string& target : new_volumes)
-      if (has_data && !borrows_mounts)
+    const Container* run =
+        earlier.project.empty() ? earlier.run : find_predecessor_run(service.name, request);
+    if (!has_data || borrows_mounts || !run || !declared) return {};
+    return check_image(service, *run, *declared, in_file, now);
+  }
+
+  // The service of another project may be this one if it has run any version of the same image.
+  const Container* find_predecessor_run(const std::string& service, const Json& request) const {
+    const auto without_version = [](const std::string& image) {
+      return image.substr(0, image.find_first_of(":@", image.rfind('/') + 1));
+    };
+    const Container& run = home_.predecessor_runs.at(service);
+    return without_version(run.image) == without_version(string_at(request, {"Image"})) ? &run : nullptr;
+  }
+
+  // An image keeps its data in the volumes that it declares. Its container also inherits the anonymous ones
+  // of other images, so the mounts do not show a change.
+  Result<> check_image(const ResolvedService& service, const Container& run, const Targets& declared,
+                       const Mounts& in_file, const Mounts& now) {
+    if (run.image_id == service.image_id) return {};
+    const auto is_implicit = [&in_file](const Mounts& mounts, const std::string& target) {
+      return mounts.contains(target) && mounts.at(target).is_anonymous() && !in_file.contains(target);
+    };
+    TRY(const std::optional<Targets> before, list_declared_volumes(run.image_id));
+    const auto was_declared = [&](const std::string& target) {
+      return before ? before->contains(target) : is_implicit(run.sources, target);
+    };
+    for (const auto& [target, mount] : now) {
+      if (!declared.contains(target) || was_declared(target)) continue;
+      const bool was_mounted = run.sources.contains(target) && !run.sources.at(target).is_anonymous();
+      if (is_implicit(now, target) && !was_mounted) {
         add(ConsequenceKind::kAbandonsData, service.name, target,
             "its new image declares a volume there, and may keep its data in that: mount a volume at that "
             "path",
-            now.at(target).source.empty() ? "nothing" : "older data");
-    for (const auto& [target, mount] : now)
-      if (const FileStatus status =
-              mount.is_path() && mount.is_writable ? disk_.target_status(mount.source) : FileStatus();
-          status.is_directory())
-        plan_.ledger.inodes[mount.source] = status.inode;
+            mount.source.empty() ? "nothing" : "older data");
+        continue;
+      }
+      TRY(const Storage next, examine(mount));
+      for (const auto& [former, source] : run.sources) {
+        if (!was_declared(former) || declared.contains(former) || !now.contains(former)) continue;
+        TRY(const Storage old, examine(source));
+        if (old.has_data() && (!next.has_data() || is_older(next, old)))
+          add(next.has_data() ? ConsequenceKind::kChangesData : ConsequenceKind::kAbandonsData, service.name,
+              target, "its new image declares a volume there, and no longer at " + former,
+              next.has_data() ? "older data" : "nothing");
+      }
+    }
     return {};
   }
 
@@ -204,6 +255,22 @@ class DataPlanner {
     if (old.state == Storage::State::kAbsent)
       return std::ranges::none_of(list_below(release_.files, old.path), is_sent);
     return is_replaced(earlier, target, old);
+  }
+
+  // Deleting the data of a removed project is the usual way to start afresh.
+  bool is_reset(const Storage& old) const {
+    return !old.has_data() && is_removed() && !may_be_unmounted(input_.machine, old.path);
+  }
+
+  bool is_removed() const { return !home_.is_deployed && home_.containers.empty(); }
+
+  // A project that is present leaves a directory with data only if a person has chosen the new one.
+  bool is_renamed(const Storage& old, const Storage& next) const {
+    const PathMove move(home_.directory, home_.previous ? home_.previous->root : home_.directory,
+                        release_.directory);
+    const auto inode = home_.ledger.inodes.find(old.path);
+    return (!is_removed() && move(old.path) == next.path) ||
+           (inode != home_.ledger.inodes.end() && inode->second == disk_.target_status(next.path).inode);
   }
 
   // The first row that applies decides.
@@ -225,15 +292,18 @@ class DataPlanner {
     } else if (next.has_data() && is_same) {
       if (mount.is_writable && is_replaced(earlier, target, old))
         add(kChangesData, service, target, mount.source + " was replaced by another directory", "other data");
+    } else if (next.has_data() && had_data && !old.has_data()) {
+      if (mount.is_writable && !is_reset(old) && !is_renamed(old, next))
+        add(kChangesData, service, target,
+            fmt::format("{} has vanished, or its disk is not mounted, and {} may not be a copy of it",
+                        describe(mount), describe(*now)),
+            "other data");
     } else if (next.has_data()) {
-      const bool can_compare = old.state == Storage::State::kFilled && !next.path.empty();
-      if (can_compare && find_last_change(old.path) > find_last_change(next.path) + kFileTimeGranularity)
+      if (is_older(next, old))
         add(kChangesData, service, target,
             fmt::format("{} is older than {}", describe(*now), describe(mount)), "older data");
     } else if (had_data) {
-      // Deleting the data of a removed project is the usual way to start afresh.
-      const bool is_reset = !old.has_data() && !home_.is_deployed && home_.containers.empty();
-      add(mount.is_writable && !is_reset ? kAbandonsData : kChangesData, service, target,
+      add(mount.is_writable && !is_reset(old) ? kAbandonsData : kChangesData, service, target,
           explain_loss(earlier, mount, *now));
     } else if (is_same && !mount.is_path() && old.path.empty() && earlier.run) {
       add(kChangesData, service, target, "the volume " + mount.source + " was deleted");

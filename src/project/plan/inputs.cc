@@ -90,7 +90,7 @@ class InputComparison {
   bool has_started_with_replaced(const std::string& path) const {
     if (!running_ || !plan_.files.contains(path) || !plan_.files.at(path).is_change()) return false;
     const FileStatus status = disk_.status(disk_.exists(path) ? path : compose::parent_dir(path));
-    return is_writable(path) || (status.exists() && status.modified <= running_->started);
+    return is_writable(path) || !status.exists() || status.modified <= running_->started;
   }
 
   void compare_file(const std::string& path, bool is_listed, bool is_mounted_by_name) {

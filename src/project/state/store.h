@@ -27,7 +27,7 @@ struct Ledger {
   // get when they are created.
   std::map<std::string, FileAccess> private_files = {};
   std::map<std::string, FileVersions> inputs = {};  // with which each service was last started
-  std::map<std::string, uint64_t> inodes = {};      // of the directories that the services write to
+  std::map<std::string, uint64_t> inodes = {};      // of its directory and those that services write to
   std::map<std::string, std::string> images = {};   // the references of those that Panal has added, by ID
   std::vector<std::string> restored_images = {};  // the IDs of those that have returned without a build cache
   std::vector<Guest> guests = {};                 // that have yet to join a new owner

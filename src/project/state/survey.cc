@@ -3,9 +3,13 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "compose/spec/scalars.h"
 #include "project/model/requests.h"
 
 namespace panal::project {
+
+// The engine creates the sources of mounts there while the disk is absent.
+static constexpr size_t kMaxEntriesInMountPoint = 200;
 
 const Container* HomeState::find_last_run(const std::string& service) const {
   const Container* newest = nullptr;
@@ -44,7 +48,19 @@ bool may_hold_data(const Disk& disk, const Mount& mount, const std::string& root
          std::ranges::none_of(std::array{"/dev", "/proc", "/run", "/sys", "/var/run", "/etc", "/lib"}, is_in);
 }
 
-Result<bool> has_remaining_data(const Machine& machine, const HomeState& home) {
+bool may_be_unmounted(const Machine& machine, std::string path) {
+  const Disk& disk = machine.disk;
+  if (is_within(path, machine.data_root)) return false;
+  while (path.size() > 1 && !disk.status(path).exists()) path = compose::parent_dir(path);
+  if (!disk.exists(path)) return true;  // It is a link to nothing.
+  const auto find_file = [](const std::string&, const FileStatus& status) {
+    return status.is_directory() ? Disk::Walk::kEnter : Disk::Walk::kStop;
+  };
+  const bool is_mounted = disk.target_status(path).device != disk.target_status(path + "/..").device;
+  return !is_mounted && disk.walk(path, kMaxEntriesInMountPoint, find_file);
+}
+
+static Result<bool> has_remaining_data(const Machine& machine, const HomeState& home) {
   std::vector<Mounts> all;
   all.reserve(home.last_runs.size());
   for (const auto& [service, record] : home.last_runs) all.push_back(record.sources);
@@ -58,7 +74,9 @@ Result<bool> has_remaining_data(const Machine& machine, const HomeState& home) {
       if (mount.source.empty() || !may_hold_data(machine.disk, mount, home.directory)) continue;
       TRY(const Json volume,
           mount.is_path() ? Json() : machine.engine.inspect(Resource::kVolume, mount.source));
-      if (mount.is_path() ? machine.disk.exists(mount.source) : !volume.is_null()) return true;
+      if (!volume.is_null()) return true;
+      if (mount.is_path() && (machine.disk.exists(mount.source) || may_be_unmounted(machine, mount.source)))
+        return true;
     }
   return false;
 }
@@ -173,7 +191,12 @@ Result<> find_predecessor(const Machine& machine, const Store& store, const Rele
     std::map<std::string, Container> runs;
     for (const ResolvedService& service : release.services)
       if (const Container* run = found.find_last_run(service.name)) runs[service.name] = *run;
-    if (2 * runs.size() <= (is_beside ? 0 : release.services.size())) continue;
+    const auto inode = found.ledger.inodes.find(found.directory);
+    const bool is_renamed = inode != found.ledger.inodes.end() &&
+                            inode->second == machine.disk.target_status(release.directory).inode;
+    // A new directory may get the inode of a deleted one.
+    const size_t needed = is_beside ? 1 : (release.services.size() + (is_renamed ? 1 : 2)) / 2;
+    if (runs.empty() || runs.size() < needed) continue;
     home.predecessor = other.project();
     home.predecessor_runs = std::move(runs);
     break;

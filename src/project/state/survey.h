@@ -44,7 +44,8 @@ Result<> find_predecessor(const Machine& machine, const Store& store, const Rele
 
 // Whether a mount may hold data of the project, unlike a socket or a directory of the system.
 bool may_hold_data(const Disk& disk, const Mount& mount, const std::string& root);
-// Whether any volume or directory still exists that the services have written to.
-Result<bool> has_remaining_data(const Machine& machine, const HomeState& home);
+// Whether the nearest existing directory at or above the path looks like the mount point of an absent disk:
+// it has no files, and no file system is mounted on it.
+bool may_be_unmounted(const Machine& machine, std::string path);
 
 }  // namespace panal::project

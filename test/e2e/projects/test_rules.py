@@ -269,6 +269,24 @@ class DataTest(RulesCase):
         shutil.rmtree(shop.path("data"))
         self.assertIn("data has vanished", shop.deploy("--yes").check().err)
 
+    def test_yes_does_not_start_a_removed_project_without_its_disk(self):
+        def mount():
+            self.manager.run_in("mount", "--bind", "/home/user/device", "/home/user/disk").check()
+
+        self.copy(1, "/home/user/disk")
+        self.copy(1, "/home/user/device").write("data/orders", "42")
+        mount()
+        shop = self.copy()
+        shop.describe(web=service(volumes=["/home/user/disk/data:/data"], environment=["PASSWORD=${PASSWORD:?}"]))
+        shop.deploy("--env", "PASSWORD=secret").check()
+        self.manager.run_in("umount", "/home/user/disk").check()
+        self.panal("stack", "rm", "shop").check()
+        self.assertFails(shop.deploy("--yes"), "its disk is not mounted", "--abandon-data")
+        mount()
+        self.addCleanup(self.manager.run_in, "umount", "/home/user/disk")
+        shop.deploy().check()
+        self.assertEqual(self.read("cat /data/orders; echo $PASSWORD"), "42secret")
+
     def test_stored_variables_stay_with_the_data_of_a_removed_project(self):
         shop = self.copy()
         shop.describe(web=service(volumes=["./data:/data"], environment=["PASSWORD=${PASSWORD:?}"]))
