@@ -91,7 +91,10 @@ class Suites:
         seeds = int(os.environ.get("SIM_SEEDS", 10_000 if self.level is Level.RELEASE else 24))
         half = seeds // 2
         totals = (seeds // 5, half, seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, half, half, half, seeds)
-        return self.simulators("sim", "build/bin/sim --keep-going", self.builds.plain("sim"), self.seed, *totals)
+        build = self.builds.plain("sim")
+        regressions = Job("sim", "regressions", "xargs -n 1 build/bin/sim --lifetimes --seed < test/sim/lifetimes/regression_seeds.txt",
+                          (build,), Kind.TEST)
+        return [*self.simulators("sim", "build/bin/sim --keep-going", build, self.seed, *totals), regressions]
 
     def sanitized_sim(self) -> list[Job]:
         seeds = 24 if self.level is Level.RELEASE else int(os.environ.get("SIM_SEEDS", 8))

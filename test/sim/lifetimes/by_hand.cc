@@ -27,8 +27,9 @@ static Result<> up_service(World& world, const project::ResolvedService& service
   SimContainer& container = *engine.find_service(kProjectName, service.name);
   ids[service.name] = container.id;
   TRYV(engine.start_container(container));
-  if (options.recreates || !is_current)
-    world.directory = string_at(container.config, {"Labels", compose::label::kWorkingDir});
+  // A service that the deployed release lacks may belong to another Compose file with the same name.
+  const bool is_own = world.deployed_services.empty() || world.deployed_services.contains(service.name);
+  if (is_own && (options.recreates || !is_current)) world.directory = container.directory();
   return {};
 }
 

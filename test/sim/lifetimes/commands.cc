@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/path.h"
-#include "compose/plan/labels.h"
 #include "sim/lifetimes/by_hand.h"
 #include "sim/lifetimes/plan_checker.h"
 
@@ -63,10 +62,11 @@ Outcome Commands::run(const DeployCommand& command) {
     if (!is_row_anywhere(world_, restored.newest_row)) restored.newest_row = 0;
   }
   // The containers of a renamed directory stay with their data.
-  if (outcome.returned.empty() && !before.has_compose_file && !after.containers.empty() &&
-      after.containers.begin()->second.started != WallTime())
-    world_.directory =
-        string_at(after.containers.begin()->second.config, {"Labels", compose::label::kWorkingDir});
+  if (!outcome.returned.empty() || before.has_compose_file) return outcome;
+  for (const auto& [service, container] : after.containers)
+    if (container.started != WallTime() &&
+        (!before.find(service) || before.find(service)->id != container.id))
+      world_.directory = container.directory();
   return outcome;
 }
 
@@ -74,9 +74,10 @@ void Commands::remove() {
   world_.note("remove the project");
   if (world_.engine.find_service(kProjectName, "tools"))
     world_.count("a removal includes a profile's container");
+  const std::deque<HomeRelease> revisions = leader_.revisions();
   const Result<> removed = leader_.remove();
   world_.expect(removed.has_value(), "the removal has failed");
-  history_.check_removal();
+  history_.check_removal(revisions);
   losses_.note_removal();
   backup_.reset();
 }

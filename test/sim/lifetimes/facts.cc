@@ -56,10 +56,17 @@ std::string read_variable(const SimContainer& container, const std::string& name
   return "";
 }
 
-bool is_row_anywhere(const World& world, int row) {
-  return std::ranges::any_of(world.disk.list_all_files(), [row](const auto& entry) {
-    return name_of_file(entry.first) == kRowsFile && has_row(entry.second->content, row);
-  });
+static InodePtr find_row(const World& world, int row) {
+  for (const auto& [path, file] : world.disk.list_all_files())
+    if (name_of_file(path) == kRowsFile && has_row(file->content, row)) return file;
+  return nullptr;
+}
+
+bool is_row_anywhere(const World& world, int row) { return find_row(world, row) != nullptr; }
+
+bool is_row_on_absent_disk(const World& world, int row) {
+  const InodePtr file = world.disk.has_second_disk() ? nullptr : find_row(world, row);
+  return file && file->status.device != world.disk.status("/").device;
 }
 
 }  // namespace panal::lifetime_sim

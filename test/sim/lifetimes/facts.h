@@ -42,5 +42,6 @@ struct Trial {
 // Returns an empty string if the container lacks the variable.
 std::string read_variable(const SimContainer& container, const std::string& name);
 bool is_row_anywhere(const World& world, int row);
+bool is_row_on_absent_disk(const World& world, int row);
 
 }  // namespace panal::lifetime_sim

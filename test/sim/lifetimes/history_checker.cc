@@ -1,5 +1,7 @@
 #include "sim/lifetimes/history_checker.h"
 
+#include <algorithm>
+
 namespace panal::lifetime_sim {
 
 static const std::string kContentDirectory = kStateDirectory + "/content";
@@ -65,6 +67,10 @@ void HistoryChecker::check_rollback(const Trial& trial) {
 void HistoryChecker::check(const Trial& trial, const std::deque<HomeRelease>& earlier) {
   if (trial.command.project != kProjectName) return;
   const Outcome& outcome = trial.outcome;
+  // The revision for the present has the files of the current one.
+  if (outcome.plan.present && !earlier.empty() && restored_.contains(earlier.back().origin) &&
+      read_manifest_digest(*outcome.plan.present) == read_manifest_digest(earlier.back()))
+    note_restore(*outcome.plan.present);
   check_revisions_are_whole();
   if (trial.command.target) return check_rollback(trial);
   if (outcome.ending != Ending::kSucceeded) return;
@@ -74,9 +80,14 @@ void HistoryChecker::check(const Trial& trial, const std::deque<HomeRelease>& ea
   if (!outcome.was_killed) check_nothing_else_stays(trial, earlier);
 }
 
-void HistoryChecker::check_removal() {
-  for (const SimContainer& container : world_.engine.containers)
-    world_.expect(container.project != kProjectName, "the removal has left the container " + container.name);
+void HistoryChecker::check_removal(const std::deque<HomeRelease>& revisions) {
+  for (const SimContainer& container : world_.engine.containers) {
+    const auto has_it = [&container](const HomeRelease& release) { return release.find(container.service); };
+    const bool is_own = container.directory() == world_.directory || container.service == "tools" ||
+                        std::ranges::any_of(revisions, has_it);
+    world_.expect(container.project != kProjectName || !is_own,
+                  "the removal has left the container " + container.name);
+  }
   world_.expect(!world_.disk.exists(kContentDirectory), "the removal has left copies of the project's files");
 }
 

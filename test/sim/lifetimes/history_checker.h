@@ -3,7 +3,7 @@
 // - It has the files and images of every kept revision, and a rollback gives each service the variables and
 //   the image that it had in that revision.
 // - After a deployment, it has no content that no kept revision, undo or waiting deployment needs.
-// - A removal leaves no container and no content.
+// - A removal leaves no content, and no container except one of another directory that no revision has had.
 #pragma once
 #include "sim/lifetimes/facts.h"
 
@@ -15,7 +15,7 @@ class HistoryChecker {
 
   // `earlier` are the revisions from before the command.
   void check(const Trial& trial, const std::deque<HomeRelease>& earlier);
-  void check_removal();
+  void check_removal(const std::deque<HomeRelease>& revisions);
   // The files and images of a backup's revision may have gone with its place in the history.
   void note_restore(const HomeRelease& release) { restored_.insert(release.origin); }
 

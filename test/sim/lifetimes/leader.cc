@@ -40,6 +40,8 @@ void Leader::end(Outcome& outcome) {
 void Leader::record(const HomeRelease& release) {
   revisions_.push_back(release);
   if (revisions_.size() > kept_count_) revisions_.pop_front();
+  world_.deployed_services.clear();
+  for (const HomeService& service : release.services) world_.deployed_services.insert(service.name);
   world_.engine.revision_images.clear();
   for (const HomeRelease& kept : revisions_)
     for (const HomeService& service : kept.services) world_.engine.revision_images.insert(service.image_id);
@@ -149,6 +151,7 @@ Result<> Leader::remove() {
   TRYV(order(HomeAction::kPrune, {}, {}, {services.begin(), services.end()}));
   revisions_.clear();
   containers_.clear();
+  world_.deployed_services.clear();
   world_.engine.revision_images.clear();
   return {};
 }

@@ -20,12 +20,11 @@ void LossChecker::check_data(const Trial& trial, const ServiceRun& start) {
     const auto mount = run.mounts.find(start.image.data_path);
     return mount == run.mounts.end() ? project::Mount() : mount->second;
   };
-  // No machine can tell which of the mounts in its Compose file an image uses.
-  if (start.image.data_path != last.image.data_path && !source_of(last).is_anonymous()) return;
-  // Once a project is removed, Panal takes data for deleted that is renamed or on an absent disk.
-  if (!trial.was_deployed && !trial.before.find(start.service) &&
-      !trial.before.with_data_in_place.contains(start.service))
-    return;
+  // Once a project is removed, a directory that was renamed looks like one that was deleted.
+  const bool is_removed = !trial.was_deployed && !trial.before.find(start.service);
+  const bool is_on_absent_disk = is_row_on_absent_disk(world_, last.newest_row);
+  if (is_removed && !is_on_absent_disk && !trial.before.with_data_in_place.contains(start.service)) return;
+  if (is_removed && is_on_absent_disk) world_.count("a removed project starts without its disk");
   // The person has chosen this copy after a refusal that has named both, or has given it newer times.
   if (!start.rows.empty() && (!trial.command.chosen_directory.empty() || start.modified > last.modified))
     return;
@@ -43,12 +42,20 @@ void LossChecker::check_data(const Trial& trial, const ServiceRun& start) {
     world_.count("a service starts after its data was deleted");
     return;
   }
-  world_.expect(abandons || (changes && !start.rows.empty()), failure);
+  world_.expect(abandons || (changes && start.has_files), failure);
   world_.expect(!abandons || trial.command.answer == Answer::kAgrees, failure + ", with --yes alone");
   world_.count(start.rows.empty() ? "a service starts empty, as agreed"
                                   : "a service starts on older data, as agreed");
   if (trial.command.target) world_.count("a rollback leaves data behind");
   if (start.image.data_path != last.image.data_path) world_.count("a new image moves its data");
+}
+
+// Panal says only once that data was deleted, even if the service does not start then.
+void LossChecker::forget_deleted_rows(const Trial& trial) {
+  for (auto& [service, run] : world_.engine.workloads.last_runs)
+    if (trial.has_accepted(ConsequenceKind::kChangesData, service + ":") &&
+        !is_row_anywhere(world_, run.newest_row))
+      run.newest_row = 0;
 }
 
 void LossChecker::check_image(const Trial& trial, const SimContainer& container) {
@@ -231,6 +238,7 @@ void LossChecker::check(const Trial& trial) {
   follow_token(trial);
   if (!trial.was_disturbed)
     for (const ServiceRun& start : world_.engine.workloads.starts) check_data(trial, start);
+  forget_deleted_rows(trial);
   check_edits(trial);
   for (const auto& [path, text] : trial.after.files)
     if (trial.command.target && trial.before.text(path) != text) sent_.insert(text);

@@ -2,8 +2,7 @@
 //
 // - A service starts with the newest row that it has written, and --yes alone never starts it empty while
 //   that row exists. The exceptions are a copy that the person has chosen or that has newer times, a renamed
-//   project without that mount, a removed project whose data is not in its place, and an image that switches
-//   between two mounts of its Compose file.
+//   project without that mount, and a removed project whose data was renamed.
 // - An unchanged image reference keeps its image unless the command pulls or rolls back.
 // - A file that only the node has is replaced only with a saved copy, and a network that was connected by
 //   hand stays.
@@ -25,6 +24,7 @@ class LossChecker {
 
  private:
   void check_data(const Trial& trial, const ServiceRun& start);
+  void forget_deleted_rows(const Trial& trial);
   void check_image(const Trial& trial, const SimContainer& container);
   void check_edits(const Trial& trial);
   void check_networks(const Trial& trial, const SimContainer& container);

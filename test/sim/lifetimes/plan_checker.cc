@@ -34,10 +34,15 @@ static void check_printed_steps(World& world, const Trial& trial) {
   const bool is_refused = trial.outcome.ending == Ending::kRefused;
   std::set<std::string> printed, happened = list_file_changes(trial);
   if (!is_refused) {
-    printed.insert(plan.file_changes.begin(), plan.file_changes.end());
+    // The facts omit data, which a sender may provide for a mount whose source is absent.
+    for (const std::string& line : plan.file_changes)
+      if (name_of_file(line) != kRowsFile && name_of_file(line) != kFormatFile) printed.insert(line);
     for (const project::ContainerChange& change : plan.changes)
       printed.insert(fmt::format("{} {}", name_of(change.action), change.service));
-    for (const std::string& guest : plan.guests) printed.insert("restart " + guest);
+    for (const std::string& guest : plan.guests) {
+      const SimContainer* container = world.engine.find_container(guest);
+      printed.insert("restart " + (container ? container->service : guest));
+    }
   }
   for (const Facts* facts : {&trial.before, &trial.after})
     for (const auto& [service, container] : facts->containers)

@@ -1,6 +1,7 @@
 #include "sim/lifetimes/workloads.h"
 
 #include "base/text.h"
+#include "compose/plan/labels.h"
 
 namespace panal::lifetime_sim {
 
@@ -11,6 +12,10 @@ std::string locate_source(const project::Mount& mount) {
 std::string SimContainer::owner_id() const {
   const std::string mode = string_at(host_config, {"NetworkMode"});
   return mode.starts_with("container:") ? mode.substr(mode.find(':') + 1) : "";
+}
+
+std::string SimContainer::directory() const {
+  return string_at(config, {"Labels", compose::label::kWorkingDir});
 }
 
 Json SimContainer::inspect() const {
@@ -84,6 +89,7 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
   ServiceRun run{container.service, string_at(container.config, {"Image"}), image, container.mounts,
                  read(kRowsFile)};
   run.read = container.read;
+  run.has_files = data && !data->children.empty();
   if (!run.rows.empty()) run.modified = data->children.at(kRowsFile)->status.modified;
   for (const std::string& row : split(run.rows, ','))
     run.newest_row = static_cast<int>(parse_int(row).value_or(run.newest_row));

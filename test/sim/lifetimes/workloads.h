@@ -38,6 +38,7 @@ struct SimContainer {
 
   bool runs() const { return pid != 0; }
   std::string owner_id() const;
+  std::string directory() const;  // from which it was created
   std::string layer() const { return "/layers/" + id; }
   Json inspect() const;
 };
@@ -51,6 +52,7 @@ struct ServiceRun {
   int newest_row = 0;     // 0: it has no data
   Texts read = {};
   bool has_crashed = false;
+  bool has_files = false;  // in its data directory
   WallTime modified = {};  // the time of the file with its rows
 };
 

@@ -29,7 +29,8 @@ struct World {
   MemoryEngine engine{host, disk};
 
   std::string compose_file = "compose.yaml";
-  std::string directory;  // from which a person or a deployment has last created containers
+  std::string directory;                    // from which a person or a deployment has last created containers
+  std::set<std::string> deployed_services;  // those of the current release
 
   std::vector<std::string> trace;
   std::set<std::string> situations;
