@@ -13,7 +13,9 @@ struct Mount {
   std::string source =
       {};  // a volume's name or a host path; empty for an anonymous volume that is not made yet
   bool is_writable = false;
+  std::string subpath = {};  // in a volume
 
+  std::string location() const { return subpath.empty() ? source : source + "/" + subpath; }
   bool is_path() const { return source.starts_with('/'); }
   bool is_anonymous() const { return source.empty() || (source.size() == 64 && !is_path()); }
   bool operator==(const Mount&) const = default;
@@ -80,6 +82,10 @@ class Engine {
                                const std::vector<compose::InjectedFile>& files) const = 0;
   // Whether the node has the image, and no registry has provided it.
   virtual bool is_local_only(const std::string& image_id) const = 0;
+  // Whether any process of this machine has bound the port. An empty address stands for all.
+  virtual bool is_port_bound(const std::string& /*address*/, uint16_t /*port*/, bool /*is_udp*/) const {
+    return false;
+  }
   // Returns what the node knows of its attributes, by their names in a placement constraint.
   virtual std::map<std::string, std::string> describe_node() const = 0;
   virtual Result<Conduct> observe(const std::string& id) const = 0;

@@ -46,6 +46,34 @@ bool has_lost_namespace(const Container& container, const Container& owner) {
   });
 }
 
+// A guest may have guests of its own. One that is found together with its owner was created after it.
+Result<> plan_guests(const Engine& engine, std::map<std::string, std::string> owners,
+                     const std::function<bool(const Container&)>& is_exempt, Plan& plan) {
+  for (std::set<std::string> seen; !owners.empty();) {
+    std::vector<std::string> ids;
+    ids.reserve(owners.size());
+    for (const auto& [id, name] : owners) ids.push_back(id);
+    TRY(std::vector<Container> found, engine.find("panal.joins", ids));
+    std::ranges::stable_sort(found, {}, &Container::created);
+    std::map<std::string, std::string> next;
+    for (const Container& guest : found)
+      for (const NamespaceKind& kind : kNamespaceKinds) {
+        const auto owner = owners.find(find_namespace_owner(guest.inspected, kind));
+        if (owner == owners.end() || is_exempt(guest) || !seen.insert(guest.id).second) continue;
+        if (owner->second.empty())
+          plan.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
+                                       fmt::format("The container {} loses its {}, because the container "
+                                                   "that it shares that with is stopped or removed.",
+                                                   guest.name, kind.name)});
+        else
+          plan.guests.push_back({guest.id, guest.name, owner->second});
+        next[guest.id] = owner->second.empty() ? "" : guest.name;
+      }
+    owners = std::move(next);
+  }
+  return {};
+}
+
 namespace {
 
 class NeighborPlanner {
@@ -59,16 +87,15 @@ class NeighborPlanner {
       const ServiceStep& step = plan_.services.at(service.name);
       if (!step.change) continue;
       TRYV(check_names(service, step));
-      const Json request = parse_request(service.request);
-      for (const auto& [inner, bindings] : object_at(request, {"HostConfig", "PortBindings"}))
-        for (const Json& binding : array_at(bindings, {}))
-          claims.push_back({service.name, string_at(binding, {"HostPort"}), split(inner, '/').back(),
-                            string_at(binding, {"HostIp"})});
+      add_claims(service.name, parse_request(service.request), claims);
     }
     TRY(const auto conflicts,
         find_port_conflicts(engine_, claims, std::bind_front(&NeighborPlanner::is_own, this)));
     plan_.obstacles.insert(plan_.obstacles.end(), conflicts.begin(), conflicts.end());
-    TRYV(find_guests());
+    TRYV(check_host_ports(claims));
+    TRYV(plan_guests(
+        engine_, list_interrupted(),
+        [this](const Container& guest) { return !guest.is_active() || is_own(guest); }, plan_));
     return add_waiting_guests();
   }
 
@@ -77,6 +104,41 @@ class NeighborPlanner {
     return container.project == input_.store.project() && !container.is_one_off &&
            (plan_.services.contains(container.service) ||
             std::ranges::count(input_.goal.obsolete, container.service) > 0);
+  }
+
+  // `container` is a request, or an inspected container.
+  static void add_claims(const std::string& service, const Json& container, std::vector<PortClaim>& claims) {
+    for (const auto& [inner, bindings] : object_at(container, {"HostConfig", "PortBindings"}))
+      for (const Json& binding : array_at(bindings, {}))
+        claims.push_back({service, string_at(binding, {"HostPort"}), split(inner, '/').back(),
+                          string_at(binding, {"HostIp"})});
+  }
+
+  // The plan may free a port of the project itself. With swarm services or the host's network, that may be
+  // any.
+  Result<> check_host_ports(const std::vector<PortClaim>& claims) {
+    if (input_.home.previous && !input_.home.previous->swarm_services.empty()) return {};
+    std::vector<PortClaim> own;
+    for (const auto& [service, containers] : input_.home.containers)
+      for (const Container& container : containers) {
+        if (!container.is_active()) continue;
+        if (string_at(container.inspected, {"HostConfig", "NetworkMode"}) == "host") return {};
+        add_claims(service, container.inspected, own);
+      }
+    for (const PortClaim& claim : claims) {
+      const auto port = static_cast<uint16_t>(parse_int(claim.port).value_or(0));
+      if (port == 0 || claim.protocol == "sctp" || std::ranges::count(own, claim.port, &PortClaim::port) > 0)
+        continue;
+      if (!engine_.is_port_bound(claim.address, port, claim.protocol == "udp")) continue;
+      TRY(const auto publishers, engine_.find("publish", {claim.port + "/" + claim.protocol}));
+      if (publishers.empty())
+        plan_.obstacles.push_back(
+            {Code::kConflict,
+             fmt::format("service {} publishes port {}, which a process of the node uses", claim.service,
+                         claim.port),
+             &compose::kAbsentResource});
+    }
+    return {};
   }
 
   Result<> check_names(const ResolvedService& service, const ServiceStep& step) {
@@ -124,35 +186,6 @@ class NeighborPlanner {
       const bool is_intact = has_joined && !has_lost_namespace(guest, owner);
       if (guest.is_running() && !is_intact && std::ranges::count(plan_.guests, waiting.id, &Guest::id) == 0)
         plan_.guests.push_back(waiting);
-    }
-    return {};
-  }
-
-  // A guest may have guests of its own.
-  Result<> find_guests() {
-    std::map<std::string, std::string> owners = list_interrupted(), seen = owners;
-    while (!owners.empty()) {
-      std::vector<std::string> ids;
-      ids.reserve(owners.size());
-      for (const auto& [id, name] : owners) ids.push_back(id);
-      TRY(const std::vector<Container> found, engine_.find("panal.joins", ids));
-      std::map<std::string, std::string> next;
-      for (const Container& guest : found)
-        for (const NamespaceKind& kind : kNamespaceKinds) {
-          const auto owner = owners.find(find_namespace_owner(guest.inspected, kind));
-          if (owner == owners.end() || !guest.is_active() || is_own(guest) ||
-              !seen.emplace(guest.id, guest.name).second)
-            continue;
-          if (owner->second.empty())
-            plan_.consequences.push_back({ConsequenceKind::kLosesNetwork, guest.name,
-                                          fmt::format("The container {} loses its {}, because the container "
-                                                      "that it shares that with is stopped or removed.",
-                                                      guest.name, kind.name)});
-          else
-            plan_.guests.push_back({guest.id, guest.name, owner->second});
-          next[guest.id] = owner->second.empty() ? "" : guest.name;
-        }
-      owners = std::move(next);
     }
     return {};
   }

@@ -125,6 +125,32 @@ class InputTest(RulesCase):
         shop.write(".env", "TAG=3")
         shop.deploy().check()
 
+    def test_compose_uses_the_stored_variables_while_the_project_is_deployed(self):
+        for host in self.cluster.hosts:
+            with self.subTest(home=host.name):
+                host.load("alpine")
+                shop = Copy(host, "/home/user/shop")
+                laptop = shop if host is self.manager else self.copy()
+                for copy in (shop, laptop):
+                    copy.describe(web=service(volumes=["./data:/data"], environment=["MODE=${MODE:-default}"]))
+                    copy.write(".env", "MODE=file")
+                laptop.deploy("--env", "MODE=stored", "--node", host.name, "--directory", shop.directory, "--yes").check()
+
+                def up(*flags, **variables):
+                    shop.panal("compose", "up", "-d", *flags, **variables).check()
+                    return host.exec("shop-web-1", "sh", "-c", "echo $MODE").check().out.strip()
+
+                before = runs(host)
+                self.assertNotIn("Recreate", shop.panal("compose", "--dry-run", "up", "-d").check().err)
+                self.assertEqual((up(), runs(host)), ("stored", before))
+                self.assertEqual(shop.panal("compose", "run", "--rm", "web", "sh", "-c", "echo $MODE").check().out, "stored\n")
+                self.assertEqual(up(MODE="shell"), "shell")
+                shop.panal("compose", "down").check()
+                self.assertEqual(up(), "stored")
+                self.panal("stack", "rm", "shop").check()
+                self.assertEqual(up(), "file")
+                shop.panal("compose", "down").check()
+
     def test_a_service_keeps_the_image_that_compose_last_ran(self):
         shop = self.copy()
         shop.describe(web=service(image="app"))
@@ -173,6 +199,23 @@ class DataTest(RulesCase):
         os.rename(shop.path("").rstrip("/"), self.manager.path("/home/user/store"))
         self.assertFails(self.copy(1, "/home/user/store").deploy("--yes"), "shop_data belongs to the project shop", "--abandon-data")
         self.assertEqual((runs(self.manager), containers(self.manager, "store")), (before, {}))
+
+    def test_another_subpath_is_other_storage(self):
+        shop = self.copy()
+        self.deploy_with_data(shop)
+        self.read("mkdir /data/full /data/empty && cp -p /data/orders /data/full")
+
+        def deploy(subpath):
+            shop.describe(DATA, web=service(volumes=[{"type": "volume", "source": "data", "target": "/data", "volume": {"subpath": subpath}}]))
+            return shop.deploy("--yes")
+
+        self.assertFails(deploy("empty"), "moves from shop_data to shop_data/empty", "--abandon-data")
+        deploy("full").check()
+        self.assertFails(deploy("empty"), "moves from shop_data/full to shop_data/empty")
+        shop.panal("compose", "down").check()
+        self.assertFails(deploy("empty"), "moves from shop_data/full to shop_data/empty")
+        self.assertNotIn("starts with", deploy("full").check().err)
+        self.assertEqual(self.read("cat /data/orders"), "42")
 
     def test_another_user_of_the_data_does_not_hide_a_lost_mount(self):
         shop = self.copy()
@@ -225,6 +268,24 @@ class DataTest(RulesCase):
         self.panal("stack", "rm", "shop").check()
         shutil.rmtree(shop.path("data"))
         self.assertIn("data has vanished", shop.deploy("--yes").check().err)
+
+    def test_yes_does_not_start_a_removed_project_without_its_disk(self):
+        def mount():
+            self.manager.run_in("mount", "--bind", "/home/user/device", "/home/user/disk").check()
+
+        self.copy(1, "/home/user/disk")
+        self.copy(1, "/home/user/device").write("data/orders", "42")
+        mount()
+        shop = self.copy()
+        shop.describe(web=service(volumes=["/home/user/disk/data:/data"], environment=["PASSWORD=${PASSWORD:?}"]))
+        shop.deploy("--env", "PASSWORD=secret").check()
+        self.manager.run_in("umount", "/home/user/disk").check()
+        self.panal("stack", "rm", "shop").check()
+        self.assertFails(shop.deploy("--yes"), "its disk is not mounted", "--abandon-data")
+        mount()
+        self.addCleanup(self.manager.run_in, "umount", "/home/user/disk")
+        shop.deploy().check()
+        self.assertEqual(self.read("cat /data/orders; echo $PASSWORD"), "42secret")
 
     def test_stored_variables_stay_with_the_data_of_a_removed_project(self):
         shop = self.copy()
