@@ -270,6 +270,20 @@ TEST_CASE("home progress: a new image that hangs with its earlier port closed fa
   CHECK(home.step().status == "nothing listens on port 80, and it has written nothing for 30 seconds");
 }
 
+TEST_CASE("home progress: a new image without a published port must listen again") {
+  UpgradedHome home;
+  home.close_port();
+  home.container.facts.published_ports.clear();
+  home.set_idle(5s);
+  CHECK(home.state() == HomeState::kStarting);
+  home.set_idle(1min);
+  CHECK(home.state() == HomeState::kFailed);
+  SUBCASE("it listens") { home.container.facts.listeners->reachable = {8080}; }
+  SUBCASE("its health check decides") { home.container.has_health_check = true; }
+  SUBCASE("the previous one did not listen") { (*home.deployment.home.prior)["web"].ports.clear(); }
+  CHECK(home.state() == HomeState::kServing);
+}
+
 TEST_CASE("home progress: writes excuse only the first start of a new image") {
   UpgradedHome home;
   home.set_idle(0s);
