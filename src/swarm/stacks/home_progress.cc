@@ -235,6 +235,8 @@ class HomeObserver {
       verdict = {kServing, "not running, as before"};
       left_down_.push_back(service.name);
     }
+    // The revision of an undo does not describe the containers that it has left at the new release.
+    if (std::ranges::count(run.data.staying, service.name) > 0) return verdict;
     for (const HomeContainer& container : containers) verdict.containers.push_back(container.facts.id);
     return verdict;
   }

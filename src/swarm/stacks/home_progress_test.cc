@@ -284,6 +284,15 @@ TEST_CASE("home progress: a new image without a published port must listen again
   CHECK(home.state() == HomeState::kServing);
 }
 
+TEST_CASE("home progress: the revision of an undo lacks the containers that stay upgraded") {
+  JudgedHome home;
+  home.set(ContainerStatus::kRunning, 1min);
+  home.run().action = HomeAction::kRestore;
+  CHECK(home.observe().verdicts.at("web").containers.size() == 1);
+  home.run().data.staying = {"web"};
+  CHECK(home.observe().verdicts.at("web").containers.empty());
+}
+
 TEST_CASE("home progress: writes excuse only the first start of a new image") {
   UpgradedHome home;
   home.set_idle(0s);
