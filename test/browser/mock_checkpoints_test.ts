@@ -14,7 +14,11 @@ const question = 'The data returns to its state of 2 hours ago.';
 /** Gives immich a home that plans with `plan`. Returns a list that receives the requests to deploy. */
 async function addHome(page: Page, cluster: World, plan: (edit: Edit) => EditResult): Promise<Edit[]> {
   const deployed: Edit[] = [];
-  const routes: Record<string, (edit: Edit) => EditResult> = { diff: () => ({}), preview: plan, deploy: (edit) => (deployed.push(edit), { Deployment: 'd4' }) };
+  const deploy = (edit: Edit) => {
+    deployed.push(edit);
+    return { Deployment: 'd4' };
+  };
+  const routes: Record<string, (edit: Edit) => EditResult> = { diff: () => ({}), preview: plan, deploy };
   for (const [action, respond] of Object.entries(routes)) {
     await page.route(`**/immich/${action}`, (route) => route.fulfill({ body: `${JSON.stringify({ Result: respond(route.request().postDataJSON() as Edit) })}\n` }));
   }
@@ -88,7 +92,7 @@ clusterTest('Storage removes data that was set aside after a confirmation', { ha
   await page.getByRole('row', { name: /Set aside/ }).getByRole('button', { name: /^Remove/ }).click();
   await page.getByText('It may have the only copy of some writes').waitFor();
   assert.equal(cluster.dataSets.length, 2);
-  cluster.power([...cluster.nodes.values()].find(({ name }) => name === 'pi-cocina')!, false);
+  for (const node of cluster.nodes.values()) if (node.name === 'pi-cocina') cluster.power(node, false);
   await page.getByRole('button', { name: `Remove ${aside?.ID}`, exact: true }).click();
   await page.getByRole('row', { name: /Set aside/ }).waitFor({ state: 'detached' });
   assert.deepEqual(cluster.dataSets, [kept]);

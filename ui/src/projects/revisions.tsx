@@ -25,7 +25,7 @@ const msg = defineMessages({
   back: ['Roll back to revision {n}', 'Volver a la revisión {n}'],
   volumes: ['Volumes keep their current data. A rollback does not undo a database migration.', 'Los volúmenes conservan sus datos actuales. Volver atrás no deshace una migración de la base de datos.'],
   withData: ['Also return the data of revision {n}', 'Recuperar también los datos de la revisión {n}'],
-  setAside: ['The current data is set aside, and listed under Storage, Checkpoints.', 'Los datos actuales se apartan, y aparecen en Datos, Puntos de control.'],
+  setAside: ['Data that is set aside appears under Storage, Checkpoints.', 'Los datos que se apartan aparecen en Datos, Puntos de control.'],
   backToData: ['Return to the earlier data of revision {n}', 'Volver a los datos anteriores de la revisión {n}'],
   go: ['Roll back', 'Volver atrás'],
   goWithData: ['Roll back with the data', 'Volver atrás con los datos'],
