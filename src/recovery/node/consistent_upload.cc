@@ -138,6 +138,7 @@ Task<void> ConsistentUpload::copy_locally(Member& member, Cancel cancel) {
       CO_TRY(const PreparedPass flushed, co_await restic.host.prepare_pass(member.live.dir, {}));
       const WallTime settled = survey.has_exact_times ? flushed.started - kLongestFileWrite : WallTime{};
       member.local_copy = {member.live.dir, dir, survey.allocated_bytes, settled.time_since_epoch() / 1s};
+      member.local_copy->excluded = {kCheckpointsName};
     }
     co_return co_await restic.host.update_local_copy(*member.local_copy, cancel);
   };

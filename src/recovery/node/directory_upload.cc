@@ -59,7 +59,7 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
 }
 
 Task<Result<BackupCopy>> DirectoryUpload::add_local_copy(const LocalCopyJob& job) {
-  return repository_.add_clone(job.dir + kLocalCopyData, /*parent=*/"", {kCheckpointsName});
+  return repository_.add_clone(job.dir + kLocalCopyData, /*parent=*/"");
 }
 
 Task<Result<>> DirectoryUpload::keep_manifest(std::string path) {

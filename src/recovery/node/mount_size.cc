@@ -5,6 +5,7 @@
 #include "base/path.h"
 #include "io/event.h"
 #include "recovery/node/coverage.h"
+#include "recovery/node/engine.h"
 
 namespace panal {
 
@@ -35,7 +36,8 @@ MountSize count_tree(HostFiles& files, MountSize size, int64_t limit_bytes,
     const auto names = files.list_dir(path);
     size.is_exact = size.is_exact && names.has_value();
     if (names)
-      for (const std::string& name : *names) pending.push_back(path + "/" + name);
+      for (const std::string& name : *names)
+        if (count > 0 || name != kCheckpointsName) pending.push_back(path + "/" + name);
   }
   return size;
 }

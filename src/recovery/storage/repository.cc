@@ -220,25 +220,18 @@ static std::string parent_flag(const std::string& parent) {
   return parent.empty() ? "--force" : "--parent=" + parent;
 }
 
-static ResticJob excluding(ResticJob job, const std::vector<std::string>& patterns) {
-  for (const std::string& pattern : patterns)
-    job.args.push_back(fmt::format("--exclude={}/{}", kResticDataDir, pattern));
-  return job;
-}
-
 Task<Result<BackupCopy>> Repository::add_live_directory(std::string dir, std::string parent,
                                                         std::vector<std::string> excluded_patterns) {
   ResticJob job{.args = {parent_flag(parent), "--tag", kLiveSnapshotTag, kResticDataDir},
                 .source_dir = std::move(dir),
                 .refuses_linked_source = true};
-  return add(excluding(std::move(job), excluded_patterns));
+  for (const std::string& pattern : excluded_patterns)
+    job.args.push_back(fmt::format("--exclude={}/{}", kResticDataDir, pattern));
+  return add(std::move(job));
 }
 
-Task<Result<BackupCopy>> Repository::add_clone(std::string dir, std::string parent,
-                                               std::vector<std::string> excluded_patterns) {
-  ResticJob job{.args = {parent_flag(parent), "--ignore-inode", kResticDataDir},
-                .source_dir = std::move(dir)};
-  return add(excluding(std::move(job), excluded_patterns));
+Task<Result<BackupCopy>> Repository::add_clone(std::string dir, std::string parent) {
+  return add({.args = {parent_flag(parent), "--ignore-inode", kResticDataDir}, .source_dir = std::move(dir)});
 }
 
 Task<Result<BackupCopy>> Repository::add_files(std::map<std::string, std::string> files,

@@ -72,8 +72,7 @@ class Repository {
   Task<Result<BackupCopy>> add_live_directory(std::string dir, std::string parent,
                                               std::vector<std::string> excluded_patterns = {});
   // A clone has new inodes and ctimes each time, so only sizes and mtimes are compared.
-  Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent,
-                                     std::vector<std::string> excluded_patterns = {});
+  Task<Result<BackupCopy>> add_clone(std::string dir, std::string parent);
   // The snapshot has the files in kResticFilesDir + "/backup". It also reserves space for remove().
   Task<Result<BackupCopy>> add_files(std::map<std::string, std::string> files, std::vector<std::string> tags,
                                      std::string host_name);
