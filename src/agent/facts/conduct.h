@@ -26,9 +26,9 @@ class ServiceRecord {
 
 // The sums over the processes of a container. They fall when a process leaves it.
 struct ProcessTotals {
-  uint64_t dirtied_bytes = 0;  // of files on a disk, whether or not they have been flushed
-  uint64_t written_bytes = 0;  // to anything, including pipes
-  uint64_t read_bytes = 0;     // from a disk
+  int64_t dirtied_bytes = 0;  // of files on a disk, whether or not they have been flushed
+  int64_t written_bytes = 0;  // to anything but the container's log
+  int64_t read_bytes = 0;     // from a disk
   Duration cpu_time{0};
 };
 

@@ -24,7 +24,7 @@ TEST_CASE("conduct: the longest service has no interruption") {
   CHECK(unwatched.longest_service() == 0s);
 }
 
-TEST_CASE("conduct: output counts as a write only while a page may still be dirty") {
+TEST_CASE("conduct: a write that dirties no page counts only while a page may still be dirty") {
   const MonoTime start(1h);
   ActivityMeter meter(start);
   meter.observe({.written_bytes = 100}, start + 10s);

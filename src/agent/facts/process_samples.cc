@@ -31,17 +31,13 @@ std::optional<ProcessStat> read_process_stat(int pid) {
   return stat;
 }
 
-Result<> add_process_io(int pid, ProcessTotals& totals) {
-  TRY(const std::string text, read_file(process_dir(pid) + "/io"));
-  for (const std::string& line : split(text, '\n')) {
-    const size_t colon = line.find(':');
-    if (colon == std::string::npos) continue;
-    const auto value = static_cast<uint64_t>(parse_int(trim(line.substr(colon + 1))).value_or(0));
-    if (line.starts_with("write_bytes:")) totals.dirtied_bytes += value;
-    if (line.starts_with("wchar:")) totals.written_bytes += value;
-    if (line.starts_with("read_bytes:")) totals.read_bytes += value;
-  }
-  return {};
+// See proc_pid_io(5). The result is empty after a failure.
+std::map<std::string, int64_t> read_process_io(int pid) {
+  std::map<std::string, int64_t> counters;
+  for (const std::string& line : split(read_file(process_dir(pid) + "/io").value_or(""), '\n'))
+    if (const size_t colon = line.find(':'); colon != std::string::npos)
+      counters[line.substr(0, colon)] = parse_int(trim(line.substr(colon + 1))).value_or(0);
+  return counters;
 }
 
 // Returns the inodes.
@@ -75,10 +71,15 @@ Result<ProcessTotals> read_process_totals(int init_pid, const std::set<int>& pid
   ProcessTotals totals;
   for (const auto& [pid, stat] : stats) {
     if (find_conmon(pid) != find_conmon(init_pid)) continue;
-    totals.cpu_time += stat.cpu_time;
+    std::map<std::string, int64_t> io = read_process_io(pid);
     // Any other process may have exited.
-    if (const Result<> added = add_process_io(pid, totals); pid == init_pid) TRYV(Result(added));
+    if (io.empty() && pid == init_pid) return fail(Code::kUnavailable, "the container's I/O is unknown");
+    totals.dirtied_bytes += io["write_bytes"];
+    totals.written_bytes += io["wchar"];
+    totals.read_bytes += io["read_bytes"];
+    totals.cpu_time += stat.cpu_time;
   }
+  totals.written_bytes -= read_process_io(find_conmon(init_pid))["rchar"];  // It reads the log's pipes.
   return totals;
 }
 

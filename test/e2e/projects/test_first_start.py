@@ -55,17 +55,21 @@ class FirstStartTest(FirstStartCase):
 class SilenceTest(FirstStartCase):
     long = True
 
+    def upgrade_server(self, command):
+        # The daemon sees the port of the first version during its monitor period.
+        fields = {"ports": ["8080:80"], "deploy": {"update_config": {"monitor": "5s"}}}
+        self.describe(1, SERVE, **fields)
+        self.shop.deploy("--yes").check()
+        self.describe(2, command, **fields)
+        return self.shop.deploy("--yes")
+
     def test_buffered_writes_outlast_the_silence(self):
-        self.describe(1, SERVE, ports=["8080:80"])
-        self.shop.deploy("--yes").check()
-        self.describe(2, f"for i in $$(seq 42); do echo $$i >> /data/rows; sleep 1; done; {SERVE}", ports=["8080:80"])
-        self.shop.deploy("--yes").check()
+        result = self.upgrade_server(f"for i in $$(seq 42); do echo $$i | tee -a /data/rows; sleep 1; done; {SERVE}").check()
+        self.assertIn("nothing listens on port 80; waiting", result.err)
 
     def test_a_hang_behind_a_closed_port_fails(self):
-        self.describe(1, SERVE, ports=["8080:80"])
-        self.shop.deploy("--yes").check()
-        self.describe(2, "echo migrated > /data/rows; sleep 999", ports=["8080:80"])
-        self.assertFails(self.shop.deploy("--yes"), "nothing listens on port 80, and it has written nothing for 30 seconds", code=2)
+        result = self.upgrade_server("echo migrated > /data/rows; while :; do echo waiting; sleep 1; done")
+        self.assertFails(result, "nothing listens on port 80, and it has written nothing for 30 seconds", code=2)
 
     def test_logs_and_health_checks_are_no_writes(self):
         self.describe(1, "sleep 999")

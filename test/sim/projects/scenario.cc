@@ -54,7 +54,7 @@ class ProjectTrial {
 
   void run_scenario() {
     const uint64_t roll = random_.below(200);
-    if (roll < 6 && checker_.working->is_at_home("web")) return migrate_slowly();
+    if (roll < 10 && checker_.working->is_at_home("web")) return migrate_slowly();
     if (roll < 45) return undo_broken_release();
     if (roll < 70) return roll_back();
     if (roll < 90) return queue_releases();
@@ -238,6 +238,7 @@ class ProjectTrial {
                                            : has_failing_peer ? 90s
                                                               : 10min,
                                            hangs, !is_database && !has_failing_peer && random_.chance(0.5)};
+    has_ended_ = true;
     home_.machine.add_migration(file.services[service].image, migration);
     if (has_failing_peer) {
       file.services["extra"] = {};
@@ -256,10 +257,27 @@ class ProjectTrial {
     const auto is_undone = [&client] { return client.find_deployment() && client.find_deployment()->undo; };
     if (hangs && is_undisturbed && !world_.run_until(is_undone, started + 75s - world_.loop.now()))
       world_.violate("projects: a hang does not fail after half a minute");
+    if (has_failing_peer && is_undisturbed && random_.chance(0.5)) return cancel_awaited_migration(client);
     end_round();
     if (is_undisturbed && home_.machine.has_stopped_writing_migration())
       world_.violate("projects: a deployment stops a migration that still writes");
-    has_ended_ = true;
+  }
+
+  void cancel_awaited_migration(const ProjectClient& client) {
+    world_.run_for(20s);
+    const StackDeployment* deployment = client.find_deployment();
+    // The failing service may still wait for the migration.
+    if (!deployment || deployment->state != DeploymentState::kFailed || deployment->undo) return end_round();
+    note("a user cancels during a migration");
+    user_.submit([](const control::Context& context) -> Result<Command> {
+      const StackDeployment* active = stacks::find_cancellable_deployment(context.store, kProjectName);
+      if (!active) return Command();
+      return stacks::cancel_deployment(context, kProjectName, *active, "a user has cancelled it",
+                                       stacks::RunningJobs::kSpare);
+    });
+    if (!world_.run_until([&client] { return client.find_deployment()->undo.has_value(); }, 15s))
+      world_.violate("projects: a cancellation waits for a migration");
+    end_round();
   }
 
   // ---- Interruptions
