@@ -169,14 +169,19 @@ Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
       ids.push_back(writer.id);
       set.must_stay |= writer.is_one_off || !has_name(set.databases, writer.service);
     }
+    // Nothing may start these meanwhile, such as a backup that had stopped them.
     for (const Container& container : containers)
-      set.must_stay |= container.is_active() && has_name(set.others, container.service);
+      if (has_name(set.upgraded, container.service)) ids.push_back(container.id);
 
     const Duration deadline = kMinPauseDeadline + 1s * (set.count_bytes() / kSlowestBytesPerSecond);
     TRYV(machine_.engine.while_paused(ids, deadline, [&] {
       set.time = machine_.now().time_since_epoch().count();
       return copy(set, "while the services are stopped");
     }));
+    TRY(const std::vector<Container> resumed, machine_.engine.list_containers(store_.project()));
+    for (const Container& container : resumed)
+      set.must_stay |= container.is_active() &&
+                       (has_name(set.others, container.service) || has_name(set.upgraded, container.service));
     set.state = State::kCheckpoint;
     TRYV(store(set));
   }
