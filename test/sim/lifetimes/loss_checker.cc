@@ -42,7 +42,7 @@ void LossChecker::check_data(const Trial& trial, const ServiceRun& start) {
     world_.count("a service starts after its data was deleted");
     return;
   }
-  world_.expect(abandons || (changes && start.has_files), failure);
+  world_.expect(abandons || (changes && !start.rows.empty()), failure);
   world_.expect(!abandons || trial.command.answer == Answer::kAgrees, failure + ", with --yes alone");
   world_.count(start.rows.empty() ? "a service starts empty, as agreed"
                                   : "a service starts on older data, as agreed");

@@ -90,7 +90,6 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
   ServiceRun run{container.service, string_at(container.config, {"Image"}), image, container.mounts,
                  read(kRowsFile)};
   run.read = container.read;
-  run.has_files = data && !data->children.empty();
   if (!run.rows.empty()) run.modified = data->children.at(kRowsFile)->status.modified;
   for (const std::string& row : split(run.rows, ','))
     run.newest_row = static_cast<int>(parse_int(row).value_or(run.newest_row));
@@ -101,7 +100,7 @@ Result<> Workloads::start(SimContainer& container, int owner_pid) {
   container.has_crashed = run.has_crashed;
   if (container.has_crashed) {
     end(container);
-  } else if (data && image.format > 1) {
+  } else if (data && image.format > 1 && !disk_.is_full(*data)) {
     InodePtr& file = data->children[kFormatFile] = disk_.make_inode(project::FileType::kRegular, *data);
     file->content = std::to_string(image.format);
   }

@@ -55,7 +55,6 @@ struct ServiceRun {
   int newest_row = 0;     // 0: it has no data
   Texts read = {};
   bool has_crashed = false;
-  bool has_files = false;  // in its data directory
   WallTime modified = {};  // the time of the file with its rows
 };
 
