@@ -216,10 +216,33 @@ Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) co
   }
   TRYV(stop(stopping));
   TRYV(write_exchanges(machine_.disk, store_, exchanges));
-  return finish_exchange();
+  return rename_data();
 }
 
+// The order that has begun the exchange would have replaced the containers that the data does not belong to.
+// They go, so that nothing starts them, and so that the next upgrade begins at the images of the data.
 Result<> DataSteps::finish_exchange() const {
+  TRYV(rename_data());
+  TRY(const std::vector<Exchange> exchanges, read_exchanges(machine_.disk, store_));
+  if (exchanges.empty() || exchanges.front().outgoing.deployment == deployment_) return {};
+  Images images;
+  for (const Exchange& exchange : exchanges) images.merge(Images(exchange.incoming.images));
+  TRY(const std::vector<Container> containers, machine_.engine.list_containers(store_.project()));
+  for (const Container& container : containers)
+    if (images.contains(container.service) && images.at(container.service) != container.image_id)
+      TRYV(machine_.engine.remove(Resource::kContainer, container.id));
+  TRY(auto runs, store_.read_last_runs());
+  for (auto& [service, text] : runs) {
+    if (!images.contains(service)) continue;
+    Container run = Container::decode(parse_request(text));
+    run.image_id = images.at(service);
+    text = run.encode_last_run();
+  }
+  TRYV(store_.write_last_runs(runs));
+  return end_exchange();
+}
+
+Result<> DataSteps::rename_data() const {
   TRY(std::vector<Exchange> exchanges, read_exchanges(machine_.disk, store_));
   for (Exchange& exchange : exchanges) {
     if (exchange.is_vacated) continue;

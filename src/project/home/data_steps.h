@@ -25,7 +25,7 @@ class DataSteps {
   // container of the project can start until end_exchange(), so none runs on a mixture or with the wrong
   // image.
   Result<> exchange(const DataSets& incoming, const HomeState& home) const;
-  // Makes the renames that an interrupted exchange has left.
+  // Makes the renames that an interrupted exchange has left. It ends one of an earlier deployment.
   Result<> finish_exchange() const;
   Result<> end_exchange() const;
 
@@ -33,6 +33,7 @@ class DataSteps {
   std::string make_id(const DataSet& set) const;
   Result<std::string> make_directory(const std::string& id, size_t index, const DataCopy& copy) const;
   Result<> add_checkpoint(DataSet& set) const;
+  Result<> rename_data() const;
   Result<> copy(const DataSet& set, const std::string& note) const;
   Result<> store(const DataSet& set, const std::string& replaced_id = "") const;
 

@@ -271,17 +271,16 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
   TRY(goal.release, read_earlier_release(store, home, *request.target));
   for (const HomeService& service : request.current.services)
     if (!request.target->find(service.name)) goal.obsolete.push_back(service.name);
-  TRY(const DataSets sets, read_data_sets(machine.disk, store));
-  const std::vector<std::string> data_sets = choose_data_sets(sets, home, goal.release, machine.now());
-  if (request.returns_data && data_sets.empty())
+  TRY(const auto data_sets, choose_data_sets(machine, store, home, goal.release));
+  if (request.returns_data && !data_sets)
     return fail(Code::kNotFound,
                 "the node has no data on which the images of that revision have run: see \"panal stack data "
                 "ls\", or roll back without --data");
-  if (request.returns_data) goal.intent.data_sets = data_sets;
+  if (request.returns_data) goal.intent.data_sets = *data_sets;
   TRY(const Plan plan, make_plan(machine, store, home, goal));
   for (const ResolvedService& service : goal.release.services)
     TRYV(check_has_image(machine.engine, service, *request.target));
-  Preparation out{.release = *request.target, .can_return_data = !data_sets.empty()};
+  Preparation out{.release = *request.target, .can_return_data = data_sets.has_value()};
   TRYV(describe_plan(home, goal, plan, request.consent, out));
   TRYV(leave_intent(store, HomeAction::kRestore, request, out, std::move(goal.intent)));
   return out;

@@ -31,8 +31,7 @@ static std::pair<int, int64_t> rank(const DataSet* set) {
 // A set is needed if its clients change their images, or do not work. If none is, the person wants other data
 // for the release that runs, and only the sets of one deployment return. Such a rollback cannot be taken back
 // by itself, so it avoids data that has never worked.
-std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState& home, const Release& release,
-                                          WallTime now) {
+static DataSets choose(const DataSets& sets, const HomeState& home, const Release& release, WallTime now) {
   const Images images = find_data_images(home, list_recorded_images(home));
   const auto changes_image = [&](const auto& entry) {
     const ResolvedService* service = release.find(entry.first);
@@ -52,15 +51,29 @@ std::vector<std::string> choose_data_sets(const DataSets& sets, const HomeState&
   }
   std::vector<const DataSet*>& candidates = needed.empty() ? optional : needed;
   std::ranges::stable_sort(candidates, std::greater(), rank);
-  std::vector<const DataSet*> chosen;
-  std::vector<std::string> ids;
+  DataSets chosen;
   for (const DataSet* set : candidates) {
-    const auto overlaps = [set](const DataSet* other) { return set->overlaps(*other); };
-    if (std::ranges::any_of(chosen, overlaps)) continue;
-    if (needed.empty() && set->deployment != candidates.front()->deployment) continue;
-    chosen.push_back(set);
-    ids.push_back(set->id);
+    const auto overlaps = [set](const DataSet& other) { return set->overlaps(other); };
+    const bool belongs = !needed.empty() || set->deployment == candidates.front()->deployment;
+    if (belongs && std::ranges::none_of(chosen, overlaps)) chosen.push_back(*set);
   }
+  return chosen;
+}
+
+Result<ChosenSets> choose_data_sets(const Machine& machine, const Store& store, const HomeState& home,
+                                    const Release& release) {
+  TRY(DataSets sets, read_data_sets(machine.disk, store));
+  TRY(const std::vector<Exchange> exchanges, read_exchanges(machine.disk, store));
+  std::set<std::string> arriving;
+  for (const Exchange& exchange : exchanges) {
+    arriving.insert(exchange.incoming.id);
+    sets.push_back(exchange.incoming);
+  }
+  const DataSets chosen = choose(sets, home, release, machine.now());
+  if (chosen.empty()) return std::nullopt;
+  std::vector<std::string> ids;
+  for (const DataSet& set : chosen)
+    if (!arriving.contains(set.id)) ids.push_back(set.id);
   return ids;
 }
 

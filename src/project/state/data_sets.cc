@@ -72,14 +72,25 @@ Images list_recorded_images(const HomeState& home) {
   return images;
 }
 
-// A rollback gives a job a container, but does not run it, so the record of its last run is outdated.
+static bool is_awaited(const HomeState& home, const std::string& service) {
+  for (const auto& [name, containers] : home.containers)
+    for (const compose::Dependency& dependency : containers.front().dependencies)
+      if (dependency.service == service && dependency.condition == compose::Condition::kCompleted)
+        return true;
+  return false;
+}
+
+// A rollback gives a one-time command a container, but does not run it, so its last run says nothing. Any
+// other container that has never run may be left from an interrupted upgrade.
 Images find_data_images(const HomeState& home, const Images& recorded) {
   Images images;
   const auto add = [&](const std::string& service) {
     const Container& run = *home.find_last_run(service);
-    const bool is_current =
-        run.id.empty() ? run.started >= WallTime(Duration(home.ledger.begun)) : run.started != WallTime();
-    images[service] = is_current || !recorded.contains(service) ? run.image_id : recorded.at(service);
+    const std::string declared = recorded.contains(service) ? recorded.at(service) : run.image_id;
+    const std::string present =
+        home.containers.contains(service) ? home.containers.at(service).front().image_id : "";
+    const bool is_outdated = run.id.empty() && (is_awaited(home, service) || present == declared);
+    images[service] = !is_outdated ? run.image_id : present.empty() ? declared : present;
   };
   for (const auto& [service, containers] : home.containers) add(service);
   for (const auto& [service, record] : home.last_runs) add(service);
@@ -104,14 +115,6 @@ static bool may_be_failing(const Container& container, WallTime now) {
 static bool is_stopped(const Container& container) {
   const std::string policy = string_at(container.inspected, {"HostConfig", "RestartPolicy", "Name"});
   return !container.is_active() && (policy == "always" || policy == "unless-stopped");
-}
-
-static bool is_awaited(const HomeState& home, const std::string& service) {
-  for (const auto& [name, containers] : home.containers)
-    for (const compose::Dependency& dependency : containers.front().dependencies)
-      if (dependency.service == service && dependency.condition == compose::Condition::kCompleted)
-        return true;
-  return false;
 }
 
 // None of them may fail, and neither an upgraded one nor a database may be stopped or absent.

@@ -59,7 +59,7 @@ Result<> write_exchanges(Disk& disk, const Store& store, const std::vector<Excha
 
 // Returns the images of the home's current release.
 Images list_recorded_images(const HomeState& home);
-// Returns the images to which the live data belongs. They are the `recorded` ones unless others have run.
+// Returns the images to which the live data belongs, which are mostly those that have last run.
 Images find_data_images(const HomeState& home, const Images& recorded);
 // Whether the set's clients show that they work on the live data.
 bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now);

@@ -12,20 +12,23 @@ Faults::Faults(World& world, Programs& programs, DataChecker& checker)
 void Faults::step() {
   checker_.read_transfers();
   if (random_.chance(0.3)) programs_.tick();
-  if (steps_left_ >= 0 && steps_left_-- == 0) strike();
+  awaits_pause_ &= !is_pausing();
+  if (!awaits_pause_ && steps_left_ >= 0 && steps_left_-- == 0) strike();
+}
+
+bool Faults::is_pausing() const {
+  const auto is_paused = [this](const SimContainer& container) {
+    return container.paused_until > world_.host.now;
+  };
+  return std::ranges::any_of(world_.engine.containers, is_paused);
 }
 
 void Faults::strike() {
   static constexpr std::array kNames = {"a kill", "a power cut", "a full disk", "a stall"};
-  const auto is_paused = [this](const SimContainer& container) {
-    return container.paused_until > world_.host.now;
-  };
-  const bool is_exchanging = has_unfinished_exchange(world_);
-  const std::string text =
-      kNames.at(static_cast<size_t>(kind_)) +
-      std::string(is_exchanging                                              ? " during an exchange"
-                  : std::ranges::any_of(world_.engine.containers, is_paused) ? " during a pause"
-                                                                             : "");
+  const std::string moment = has_unfinished_exchange(world_) ? " during an exchange"
+                             : is_pausing()                  ? " during a pause"
+                                                             : "";
+  const std::string text = kNames.at(static_cast<size_t>(kind_)) + moment;
   world_.note("    " + text);
   world_.count("fault: " + text);
   has_failed |= kind_ >= Kind::kFullDisk;
@@ -55,6 +58,8 @@ std::optional<Result<>> Faults::run(const std::function<Result<>()>& process) {
   static constexpr std::array kLengths = {12, 40, 80};
   kind_ = static_cast<Kind>(random_.below(may_fail ? 4 : 2));
   steps_left_ = random_.chance(rate) ? random_.between(0, random_.pick(kLengths)) : -1;
+  awaits_pause_ = steps_left_ >= 0 && random_.chance(0.15);
+  if (awaits_pause_) steps_left_ %= 8;
   Result<> result = process();
   steps_left_ = -1;
   checker_.read_transfers();

@@ -23,6 +23,7 @@ class Faults {
   enum class Kind { kKill, kPowerCut, kFullDisk, kStall };
 
   void step();
+  bool is_pausing() const;
   void strike();
   void cut_power();
 
@@ -32,6 +33,7 @@ class Faults {
   sim::Random random_;
   Kind kind_ = Kind::kKill;
   int steps_left_ = -1;
+  bool awaits_pause_ = false;  // The steps count only from then on, because a pause has few of them.
 };
 
 }  // namespace panal::upgrade_sim

@@ -23,7 +23,13 @@ Person::Person(World& world)
       faults_(world, programs_, checker_),
       leader_(world, programs_, faults_) {}
 
-bool Person::works() const { return leader_.is_deployed() && leader_.list_down(leader_.current()).empty(); }
+// The revision for a present state has no replicas of what was down.
+bool Person::works() const {
+  const auto is_up = [this](const HomeService& service) {
+    return layout_.services.at(service.name).role == Role::kJob || programs_.works(service.name);
+  };
+  return leader_.is_deployed() && std::ranges::all_of(leader_.current().services, is_up);
+}
 
 bool Person::is_covered(const std::string& name) const {
   const Store& store = layout_.stores.at(name);
