@@ -93,8 +93,8 @@ class Suites:
         half = seeds // 2
         totals = (seeds // 5, half, seeds, seeds, seeds) if self.level is Level.RELEASE else (seeds // 6, half, half, half, seeds)
         build = self.builds.plain("sim")
-        regressions = Job("sim", "regressions", "xargs -n 1 build/bin/sim --lifetimes --seed < test/sim/lifetimes/regression_seeds.txt",
-                          (build,), Kind.TEST)
+        commands = [f"xargs -n 1 build/bin/sim --{name} --seed < test/sim/{name}/regression_seeds.txt" for name in ("lifetimes", "upgrades")]
+        regressions = Job("sim", "regressions", " && ".join(commands), (build,), Kind.TEST)
         return [*self.simulators("sim", "build/bin/sim --keep-going", build, self.seed, *totals), regressions]
 
     def sanitized_sim(self) -> list[Job]:

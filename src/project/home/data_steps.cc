@@ -264,6 +264,12 @@ Result<> DataSteps::rename_data() const {
       TRYV(machine_.mover.move(copy.directory + "/data", copy.path, copy.kept));
     for (const DataCopy& copy : incoming.copies) TRYV(machine_.mover.discard(copy.directory));
     TRYV(store(outgoing, incoming.id));
+    // The checkpoints of the retries must not pass for the first one of a later failure.
+    TRYV(discard_data_sets(machine_, store_, [&](const DataSet& set) {
+      const bool is_of_retry = set.time > incoming.time && set.time < outgoing.time && !set.was_working;
+      return is_of_retry && set.state != State::kSetAside && set.images == incoming.images &&
+             incoming.covers(set);
+    }));
   }
   return {};
 }

@@ -140,11 +140,11 @@ bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now
 // takes the current release to show that the upgrade after a checkpoint has succeeded.
 DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded) {
   const auto has_succeeded = [&](const DataSet& set) {
-    const auto is_recorded = [&](const std::string& name) {
-      return !recorded.contains(name) || recorded.at(name) == set.newer_images.at(name);
+    const auto is_undone = [&](const std::string& name) {
+      return recorded.contains(name) && set.images.contains(name) && recorded.at(name) == set.images.at(name);
     };
     return set.state == State::kCheckpoint && set.overlaps(planned) &&
-           std::ranges::all_of(set.upgraded, is_recorded);
+           std::ranges::none_of(set.upgraded, is_undone);
   };
   const auto precedes_failure = [&](const DataSet& set) {
     if (set.state != State::kCheckpoint) return set.state == State::kBeforeFailure;

@@ -28,7 +28,13 @@ bool Person::works() const {
   const auto is_up = [this](const HomeService& service) {
     return layout_.services.at(service.name).role == Role::kJob || programs_.works(service.name);
   };
-  return leader_.is_deployed() && std::ranges::all_of(leader_.current().services, is_up);
+  // A service that stays after an undo may be in no revision.
+  const auto fails = [this](const SimContainer& container) {
+    return container.project == kProjectName && (container.runs() || container.is_restarting) &&
+           !programs_.works(container.service);
+  };
+  return leader_.is_deployed() && std::ranges::all_of(leader_.current().services, is_up) &&
+         std::ranges::none_of(world_.engine.containers, fails);
 }
 
 bool Person::is_covered(const std::string& name) const {
@@ -45,12 +51,14 @@ bool Person::have_migrated_only(size_t first_row,
   });
 }
 
-// A service without a container counts as upgraded.
+// A service without a container that has run counts as upgraded.
 std::set<std::string> Person::list_upgraded_families() const {
   std::set<std::string> families;
   for (const auto& [name, reference] : layout_.list_images()) {
     const SimContainer* container = world_.engine.find_service(kProjectName, name);
-    if (!container || container->image.id != world_.engine.registry.at(reference).id)
+    const bool has_run =
+        container && (container->started != WallTime() || layout_.services.at(name).role == Role::kJob);
+    if (!has_run || container->image.id != world_.engine.registry.at(reference).id)
       families.insert(layout_.services.at(name).family);
   }
   return families;
@@ -316,6 +324,7 @@ void Person::let_checkpoints_expire() {
   const auto expire = [this] { return project::expire_checkpoints(world_.machine()); };
   run_once(expire);
   faults_.make_room();
+  programs_.run_for(1h);
   world_.expect(expire().has_value(), "the expiry has failed");
   checker_.end_command();
   if (has_unfinished_exchange(world_)) return;
