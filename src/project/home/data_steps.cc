@@ -162,7 +162,7 @@ Result<> DataSteps::stop(const std::vector<std::string>& services) const {
 Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
   for (DataSet set : due) {
     TRYV(stop(set.upgraded));
-    TRY(const auto writers, list_data_users(machine_, store_.project(), set.list_paths(), Use::kWrites));
+    TRY(const auto writers, list_data_users(machine_, store_.project(), set, Use::kWrites));
     TRY(const std::vector<Container> containers, machine_.engine.list_containers(store_.project()));
     std::vector<std::string> ids;
     for (const Container& writer : writers) {
@@ -211,7 +211,7 @@ Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) co
 
     stopping.insert(stopping.end(), set.upgraded.begin(), set.upgraded.end());
     stopping.insert(stopping.end(), set.others.begin(), set.others.end());
-    TRY(const auto users, list_data_users(machine_, store_.project(), set.list_paths(), Use::kWritesOrHolds));
+    TRY(const auto users, list_data_users(machine_, store_.project(), set, Use::kWritesOrHolds));
     for (const Container& user : users) stopping.push_back(user.service);
   }
   TRYV(stop(stopping));

@@ -193,7 +193,10 @@ class CheckpointPlanner {
     for (const Container& writer : writers) {
       const bool is_other_project = !writer.project.empty() && writer.project != input_.store.project();
       const bool is_task = writer.is_active() && !writer.label("com.docker.swarm.task.id").empty();
-      if (is_other_project || is_task) return "the container " + writer.name + " writes to it too";
+      TRY(const bool is_user,
+          uses_data(machine_, writer, {.path = unit.place.path, .kept = unit.kept}, Use::kWrites));
+      if (is_user && (is_other_project || is_task))
+        return "the container " + writer.name + " writes to it too";
     }
     return "";
   }

@@ -86,7 +86,7 @@ Result<std::string> find_exchange_obstacle(const Machine& machine, const std::st
     if (live.path != copy.path || live.top != stored.top)
       return copy.source + " is gone or has moved, and its copy is in " + stored.path;
   }
-  TRY(const std::vector<Container> users, list_data_users(machine, project, set.list_paths(), Use::kWrites));
+  TRY(const std::vector<Container> users, list_data_users(machine, project, set, Use::kWrites));
   for (const Container& user : users)
     if (user.project != project || user.is_one_off)
       return "the container " + user.name + " writes to it: stop that first";

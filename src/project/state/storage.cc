@@ -91,21 +91,32 @@ DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vec
   return out;
 }
 
+Result<bool> uses_data(const Machine& machine, const Container& container, const DataCopy& copy, Use use) {
+  for (const auto& [target, mount] : container.sources) {
+    if (!mount.is_writable && use == Use::kWrites) continue;
+    TRY(const Place place, locate_data(machine, mount.source));
+    const auto has_it = [&](const std::string& kept) {
+      return is_within(place.path, copy.path + "/" + kept);
+    };
+    if (place.path.empty() || std::ranges::any_of(copy.kept, has_it)) continue;
+    if (is_within(place.path, copy.path) || (mount.is_writable && is_within(copy.path, place.path)))
+      return true;
+  }
+  return false;
+}
+
 Result<std::vector<Container>> list_data_users(const Machine& machine, const std::string& project,
-                                               const std::vector<std::string>& paths, Use use) {
-  TRY(std::vector<Container> users, machine.engine.find("panal.writes", paths));
+                                               const DataSet& set, Use use) {
+  TRY(std::vector<Container> candidates, machine.engine.find("panal.writes", set.list_paths()));
   TRY(const std::vector<Container> own, machine.engine.list_containers(project));
-  for (const Container& container : own)
-    for (const auto& [target, mount] : container.sources) {
-      if (std::ranges::count(users, container.id, &Container::id) > 0) break;
-      TRY(const Place place, locate_data(machine, mount.source));
-      const auto uses = [&](const std::string& path) {
-        return mount.is_writable ? is_within(path, place.path)
-                                 : use == Use::kWritesOrHolds && is_within(place.path, path);
-      };
-      if (!place.path.empty() && std::ranges::any_of(paths, uses)) users.push_back(container);
+  candidates.insert(candidates.end(), own.begin(), own.end());
+  std::vector<Container> users;
+  for (const Container& container : candidates)
+    for (const DataCopy& copy : set.copies) {
+      if (!container.is_active() || std::ranges::count(users, container.id, &Container::id) > 0) break;
+      TRY(const bool is_user, uses_data(machine, container, copy, use));
+      if (is_user) users.push_back(container);
     }
-  std::erase_if(users, std::not_fn(&Container::is_active));
   return users;
 }
 

@@ -1,6 +1,6 @@
 // Finds out where the data of a mount is, how large it is, and which containers use it.
 #pragma once
-#include "project/machine/engine.h"
+#include "project/state/data_sets.h"
 
 namespace panal::project {
 
@@ -25,10 +25,13 @@ enum class Extent { kUpToLimit, kWhole };
 DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vector<std::string>& excluded,
                        Extent extent);
 
-enum class Use { kWrites, kWritesOrHolds };  // The second also reads the paths, or something below them.
-// Returns the active containers that use one of the paths. Outside the project, only those count that write
-// to a path itself or below it, unlike a file manager that mounts the whole disk.
+enum class Use { kWrites, kWritesOrHolds };  // The second also counts a read-only mount.
+// Whether the container has a mount in the part of the live data that the copy covers, or writes to one
+// above.
+Result<bool> uses_data(const Machine& machine, const Container& container, const DataCopy& copy, Use use);
+// Returns the active containers that use the set's mounts. Outside the project, only those count that write
+// to a mount itself or below it, unlike a file manager that mounts the whole disk.
 Result<std::vector<Container>> list_data_users(const Machine& machine, const std::string& project,
-                                               const std::vector<std::string>& paths, Use use);
+                                               const DataSet& set, Use use);
 
 }  // namespace panal::project
