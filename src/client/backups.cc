@@ -86,6 +86,14 @@ Result<project_restore::Status> BackupApi::project_status(const std::string& pro
   return decode_record<project_restore::Status>(client_.get(project_restore_path(project)));
 }
 
+Result<std::vector<project_restore::SetAsideMount>> BackupApi::list_set_aside() const {
+  return decode_record<std::vector<project_restore::SetAsideMount>>(client_.get("/panal/backups/set-aside"));
+}
+
+Result<> BackupApi::remove_set_aside(const std::string& project, const std::string& id) const {
+  return client_.remove("/panal/backups/set-aside/" + url_encode(project) + "?id=" + url_encode(id));
+}
+
 Result<BackedUpFiles> BackupApi::files(const BackupSelection& selection) const {
   return decode_record<BackedUpFiles>(client_.post("/panal/backups/files", to_json(selection)));
 }

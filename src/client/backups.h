@@ -44,6 +44,9 @@ class BackupApi {
                                                   const project_restore::Request& request,
                                                   DryRun dry_run) const;
   Result<project_restore::Status> undo_project(const std::string& project, DryRun dry_run) const;
+  // These two cover only the daemon's own node.
+  Result<std::vector<project_restore::SetAsideMount>> list_set_aside() const;
+  Result<> remove_set_aside(const std::string& project, const std::string& id) const;
 
  private:
   const Client& client_;

@@ -6,13 +6,9 @@
 #include <vector>
 
 #include "base/result.h"
+#include "model/data_names.h"
 
 namespace panal {
-
-// The names of what a restore creates have one of these parts.
-inline constexpr const char* kStagedSuffix = ".panal-restore";
-inline constexpr const char* kReplacedSuffix = ".before-restore-";
-inline constexpr const char* kRevertedSuffix = ".after-restore-";
 
 class TreeMover {
  public:
@@ -30,6 +26,8 @@ class TreeMover {
                                     const std::vector<std::string>& suffixes) = 0;
   // A missing file is no error.
   virtual Result<> remove_file(const std::string& path) = 0;
+  // Removes a file or a tree, if it exists.
+  virtual Result<> remove_tree(const std::string& path) = 0;
 };
 
 }  // namespace panal

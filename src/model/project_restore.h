@@ -7,7 +7,8 @@ namespace panal::project_restore {
 struct Request {
   std::string backup_id;
   WallTime before;  // See BackupSelection.
-  // The names or IDs of items. An included one is restored although others use it, and over another copy.
+  // The names or IDs of items, or their names in the Compose file. An included one is restored although
+  // others use it, and over another copy.
   std::vector<std::string> included, excluded;
 };
 
@@ -36,6 +37,17 @@ struct Status {
   std::string failure;    // why it has not done all that the user has asked for
   std::string blocker;    // why the current step is being repeated
   bool can_undo = false;  // this restore, or else the one before it
+  std::string data_id;    // of what it has set aside, if that has any files
+};
+
+// The data that one mount had before a restore or its undo.
+struct SetAsideMount {
+  std::string project, id;  // All mounts of one restore have the same ID, on all nodes.
+  std::string source;       // the mount's volume or host path
+  std::string saved_as;     // a `local` volume, or a host path without links
+  WallTime time;
+  int64_t size_bytes = 0;  // 0 until it has been measured
+  bool is_partly_removed = false;
 };
 
 template <class A>
@@ -62,6 +74,17 @@ void fields(A& a, Status& s) {
   a("Failure", s.failure);
   a("Blocker", s.blocker);
   a.opt("CanUndo", s.can_undo);
+  a.opt("DataID", s.data_id);
+}
+template <class A>
+void fields(A& a, SetAsideMount& m) {
+  a("Project", m.project);
+  a("ID", m.id);
+  a("Source", m.source);
+  a("SavedAs", m.saved_as);
+  optional_time_field(a, "Time", m.time);
+  a.opt("Size", m.size_bytes);
+  a.opt("PartlyRemoved", m.is_partly_removed);
 }
 
 }  // namespace panal::project_restore

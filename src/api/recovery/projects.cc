@@ -5,6 +5,7 @@
 #include "api/body.h"
 #include "api/cluster/service_image.h"
 #include "recovery/backups.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/project/commands.h"
 
 namespace panal {
@@ -50,12 +51,24 @@ static Task<Result<>> handle_undo(ApiDeps& deps, Call& call) {
   co_return co_await reply_with_status(call, state);
 }
 
+static Task<Result<>> handle_list_set_aside(ApiDeps& deps, Call& call) {
+  CO_TRY(const auto mounts, co_await list_set_aside(deps.backups->context().engine));
+  co_return co_await call.reply(200, encode_json(mounts));
+}
+
+static Task<Result<>> handle_remove_set_aside(ApiDeps& deps, Call& call) {
+  return remove_set_aside(deps.backups->context().engine, call.arg(), call.request().param("id"));
+}
+
 }  // namespace project_restore
 
 void add_project_restore_routes(Api& api) {
   api.route("GET", "/panal/backups/projects/{}", Access::kAdmin, project_restore::handle_status);
   api.route("POST", "/panal/backups/projects/{}/restore", Access::kAdmin, project_restore::handle_restore);
   api.route("POST", "/panal/backups/projects/{}/undo", Access::kAdmin, project_restore::handle_undo);
+  api.route("GET", "/panal/backups/set-aside", Access::kAdmin, project_restore::handle_list_set_aside);
+  api.route("DELETE", "/panal/backups/set-aside/{}", Access::kAdmin,
+            project_restore::handle_remove_set_aside);
 }
 
 }  // namespace panal

@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 
 #include "access/deployment_policy.h"
+#include "recovery/backups.h"
+#include "recovery/project/commands.h"
 #include "store/rules.h"
 
 namespace panal::stacks {
@@ -51,6 +53,7 @@ Task<Result<DeploymentStart>> check_turn(const SwarmWriter& writer, std::string 
     CO_TRYV(check_ticket(writer, stack, ticket));
   }
   CO_TRYV(check_stack_is_idle(writer.store(), stack, ticket));
+  CO_TRYV(project_restore::check_may_deploy(writer.deps().backups->context().objects.table(), stack));
   const auto history = store.stacks.find(stack);
   const std::string last = history == store.stacks.end() ? "" : history->second.last_deployment_id();
   if (after.value_or(last) != last) co_return fail_as_overtaken(stack);

@@ -62,7 +62,14 @@ int print_restore_result(const std::string& project, const restore::Status& begu
     if (is_as_asked && !item.saved_as.empty())
       print_escaped_line(
           fmt::format("The data that {} had on {} is kept as {}.", item.name, item.node, item.saved_as));
-  if (status.position.is_undo)
+  if (is_as_asked && !status.data_id.empty())
+    print_escaped_line(
+        fmt::format("To delete the data that was set aside, run \"panal stack data rm {} {}\".{}", project,
+                    status.data_id, status.position.is_undo ? "" : " An undo needs that data."));
+  if (begun.position.is_undo && !is_as_asked)
+    print_escaped_line(
+        fmt::format("The restore of project {} cannot be undone. Nothing was changed.", project));
+  else if (status.position.is_undo)
     print_escaped_line(
         fmt::format("Project {} has the data and the release from before the restore.", project));
   else

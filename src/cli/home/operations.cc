@@ -4,6 +4,7 @@
 
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
+#include "client/backups.h"
 #include "client/credentials.h"
 #include "client/images.h"
 #include "client/networks.h"
@@ -84,14 +85,44 @@ static Result<JsonObject> remove_compose_project(const compose::Context& ctx, co
   return JsonObject{{"Warnings", std::move(warnings)}};
 }
 
+// The daemon has the records of what restores have set aside.
+static Result<std::vector<project::ListedData>> list_data_of_restores(const compose::Context& ctx) {
+  TRY(const auto mounts, client::BackupApi(ctx.client).list_set_aside());
+  std::vector<project::ListedData> listed;
+  for (const project_restore::SetAsideMount& mount : mounts) {
+    auto found = std::ranges::find_if(listed, [&mount](const project::ListedData& data) {
+      return data.project == mount.project && data.set.id == mount.id;
+    });
+    if (found == listed.end())
+      found = listed.insert(found, {mount.project,
+                                    {.id = mount.id,
+                                     .state = project::DataSet::State::kSetAside,
+                                     .time = mount.time.time_since_epoch().count()}});
+    found->set.copies.push_back(
+        {.source = mount.source, .size_bytes = static_cast<uint64_t>(mount.size_bytes)});
+  }
+  return listed;
+}
+
+static Result<> remove_listed_data(const compose::Context& ctx, const project::Machine& machine,
+                                   const project::OperationRequest& request) {
+  TRY(const auto listed, list_data_of_restores(ctx));
+  for (const project::ListedData& data : listed)
+    if (lower(data.project) == request.project && data.set.id == request.data_id)
+      return client::BackupApi(ctx.client).remove_set_aside(data.project, data.set.id);
+  return project::remove_data(machine, request.project, request.data_id);
+}
+
 Result<JsonObject> run_operation(const compose::Context& ctx, const project::Machine& machine,
                                  const project::OperationRequest& request) {
   if (request.action == ProjectAction::kData) {
-    TRY(const auto sets, project::list_data(machine));
+    TRY(auto sets, project::list_data(machine));
+    TRY(auto of_restores, list_data_of_restores(ctx));
+    std::ranges::move(of_restores, std::back_inserter(sets));
     return JsonObject{{"Data", to_json(sets)}};
   }
   if (request.action == ProjectAction::kRemoveData) {
-    TRYV(project::remove_data(machine, request.project, request.data_id));
+    TRYV(remove_listed_data(ctx, machine, request));
     return JsonObject();
   }
   const project::Store store(machine, request.project);

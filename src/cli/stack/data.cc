@@ -9,6 +9,7 @@
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/stack/wait.h"
+#include "client/backups.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
@@ -50,8 +51,14 @@ Result<DataList> collect_data(const compose::Context& ctx) {
 
 Result<> remove_data_on_node(const compose::Context& ctx, const std::string& node_id,
                              const std::string& project, const std::string& id) {
+  // A restore that fails returns this data. A worker, or a swarm without a leader, must still be able to make
+  // room.
+  const auto restore = client::BackupApi(ctx.client).project_status(project);
+  if (restore && restore->position.step != project_restore::Step::kEnded && id.ends_with(restore->stamp))
+    return fail(Code::kConflict, "the restore of project " + project + " has not ended, and needs " + id);
+  // Only a stack can have capital letters, and an operation takes none.
   const project::OperationRequest request{
-      .action = ProjectAction::kRemoveData, .project = project, .data_id = id};
+      .action = ProjectAction::kRemoveData, .project = lower(project), .data_id = id};
   TRYV(deploy::call_home(ctx, node_id, "operate", encode_json(request)));
   return {};
 }

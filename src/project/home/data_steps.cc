@@ -66,9 +66,9 @@ Result<std::string> DataSteps::make_directory(const std::string& id, size_t inde
                                               const DataCopy& copy) const {
   TRY(const Place data, machine_.mover.locate(copy.path));
   TRY(const Place own, machine_.mover.locate(store_.path()));
-  const std::string parent = data.top == own.top
-                                 ? own.path + "/data"
-                                 : clean_absolute_path(data.top + "/" + kCopiesName + "/" + store_.project());
+  const std::string parent =
+      data.top == own.top ? own.path + "/data"
+                          : clean_absolute_path(data.top + "/" + kCheckpointsName + "/" + store_.project());
   // A container that mounts the top of a disk can put a link there.
   for (const std::string& path : {parent.substr(0, parent.rfind('/')), parent}) {
     if (machine_.disk.status(path).type == FileType::kLink)

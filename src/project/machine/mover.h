@@ -1,11 +1,9 @@
 // Copies and moves the data of mounts within one machine. All paths are absolute.
 #pragma once
+#include "model/data_names.h"
 #include "project/machine/disk.h"
 
 namespace panal::project {
-
-// The directory at the top of a file system that has the copies, unless the data root is on that one.
-inline const std::string kCopiesName = ".panal-data";
 
 struct Place {
   std::string path = {};  // without links

@@ -155,7 +155,7 @@ class CheckpointPlanner {
       paths.push_back(is_within(input, release_.root) ? real_root + input.substr(release_.root.size())
                                                       : input);
     paths.push_back(real_root + "/.git");
-    paths.push_back(clean_absolute_path(unit.place.top + "/" + kCopiesName));
+    paths.push_back(clean_absolute_path(unit.place.top + "/" + kCheckpointsName));
     std::vector<std::string> kept(unit.excluded.begin(), unit.excluded.end());
     for (const std::string& other : paths)
       if (other.starts_with(path + "/")) kept.push_back(other.substr(path.size() + 1));
@@ -170,7 +170,8 @@ class CheckpointPlanner {
       unit.kept = list_kept(unit);
       unit.survey = survey_data(machine_.disk, unit.place.path, unit.kept,
                                 unit.is_wanted == true ? Extent::kWhole : Extent::kUpToLimit);
-      unit.kept.insert(unit.kept.end(), unit.survey.mount_points.begin(), unit.survey.mount_points.end());
+      for (const auto* paths : {&unit.survey.mount_points, &unit.survey.restore_files})
+        unit.kept.insert(unit.kept.end(), paths->begin(), paths->end());
       TRY(unit.omission, find_omission(unit));
     }
     const bool is_copied = unit.omission.empty();

@@ -4,12 +4,15 @@
 #include <deque>
 
 #include "base/path.h"
+#include "model/data_names.h"
 
 namespace panal::project {
 
 static constexpr size_t kDatabaseDepth = 3;
 // A library is not searched for a database past this many entries.
 static constexpr size_t kMaxSearchedEntries = 20'000;
+// Further files with such names are the application's.
+static constexpr size_t kMaxRestoreFiles = 1000;
 
 Result<Place> locate_data(const Machine& machine, const std::string& source) {
   std::string path = source;
@@ -70,6 +73,10 @@ DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vec
     const auto& [next, depth] = waiting.front();
     const std::string relative = clean_path(next.substr(path.size()));
     if (std::ranges::count(excluded, relative) > 0) continue;
+    if (belongs_to_restore(relative) && out.restore_files.size() < kMaxRestoreFiles) {
+      out.restore_files.push_back(relative);
+      continue;
+    }
     const FileStatus status = disk.status(next);
     if (status.is_directory() && status.device != device) {
       out.mount_points.push_back(relative);

@@ -18,10 +18,11 @@ struct DataSurvey {
   bool is_large = false;      // It exceeds a limit above.
   bool has_database = false;  // in its first three levels
   bool has_server_database = false;
-  std::vector<std::string> mount_points = {};  // relative
+  std::vector<std::string> mount_points = {}, restore_files = {};  // relative
 };
 enum class Extent { kUpToLimit, kWhole };
-// It enters neither the `excluded` paths, which are relative, nor another file system.
+// It enters neither the `excluded` paths, which are relative, nor another file system, nor what a restore
+// has staged or set aside.
 DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vector<std::string>& excluded,
                        Extent extent);
 

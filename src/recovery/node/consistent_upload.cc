@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "container/compose_labels.h"
 #include "io/event.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/node/sqlite_logs.h"
 #include "recovery/node/suspension.h"
 
@@ -51,7 +52,8 @@ ConsistentUpload::ConsistentUpload(const BackupEngine& engine, const NodeRequest
 
 DirectoryUpload ConsistentUpload::upload_of(const Member& member, Cancel cancel) const {
   const RepositoryAccess access = request_.access(request_.transfers[member.live.index]);
-  return {engine_.restic, Repository(engine_.restic, access, std::move(cancel))};
+  return {engine_.restic, Repository(engine_.restic, access, std::move(cancel)),
+          project_restore::list_backup_exclusions(engine_, member.live.dir)};
 }
 
 // Examines that many members, and returns whether any has become outdated.
@@ -138,7 +140,7 @@ Task<void> ConsistentUpload::copy_locally(Member& member, Cancel cancel) {
       CO_TRY(const PreparedPass flushed, co_await restic.host.prepare_pass(member.live.dir, {}));
       const WallTime settled = survey.has_exact_times ? flushed.started - kLongestFileWrite : WallTime{};
       member.local_copy = {member.live.dir, dir, survey.allocated_bytes, settled.time_since_epoch() / 1s};
-      member.local_copy->excluded = {kCheckpointsName};
+      member.local_copy->excluded = project_restore::list_backup_exclusions(engine_, member.live.dir);
     }
     co_return co_await restic.host.update_local_copy(*member.local_copy, cancel);
   };

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "recovery/node/engine.h"
-
 namespace panal {
 
 // The other manifests have the names of their restic snapshots.
@@ -37,6 +35,15 @@ bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const Back
   return snapshot && std::ranges::count(snapshot->tags, kLiveSnapshotTag) > 0;
 }
 
+static std::string escape_restic_pattern(std::string_view path) {
+  std::string pattern;
+  for (const char c : path) {
+    if (std::string_view("\\*?[").contains(c)) pattern += '\\';
+    pattern += c;
+  }
+  return pattern;
+}
+
 Task<Result<BackupCopy>> DirectoryUpload::add_live(std::string dir, BackupCopy previous) {
   CO_TRY(const auto snapshots, co_await repository_.create_if_missing());
   const bool has_parent = can_be_live_parent(snapshots, previous);
@@ -50,8 +57,10 @@ Task<Result<BackupCopy>> DirectoryUpload::add_live_pass(std::string dir, BackupC
   const EarlierPass earlier{.started = previous.time, .was_disturbed = !previous.warning.empty()};
   CO_TRY(const PreparedPass pass, co_await host_.host.prepare_pass(dir, earlier));
   if (!pass.shows_all_changes) previous = {};
+  std::vector<std::string> patterns;
+  std::ranges::transform(excluded_, std::back_inserter(patterns), escape_restic_pattern);
   CO_TRY(BackupCopy copy,
-         co_await repository_.add_live_directory(dir, previous.snapshot, {kCheckpointsName}));
+         co_await repository_.add_live_directory(dir, previous.snapshot, std::move(patterns)));
   copy.time = pass.started;
   if (is_outdated_copy(copy, co_await host_.host.survey(dir, pass.started)))
     copy.warning = kChangedFilesWarning;

@@ -19,8 +19,9 @@ bool can_be_live_parent(const std::vector<ResticSnapshot>& snapshots, const Back
 
 class DirectoryUpload {
  public:
-  DirectoryUpload(const ResticHost& host, Repository repository)
-      : host_(host), repository_(std::move(repository)) {}
+  // `excluded` has paths relative to a live directory.
+  DirectoryUpload(const ResticHost& host, Repository repository, std::vector<std::string> excluded = {})
+      : host_(host), repository_(std::move(repository)), excluded_(std::move(excluded)) {}
 
   // The copy has a warning if files have changed meanwhile.
   Task<Result<BackupCopy>> add_live(std::string dir, BackupCopy previous);
@@ -38,6 +39,7 @@ class DirectoryUpload {
 
   const ResticHost& host_;
   Repository repository_;
+  std::vector<std::string> excluded_;
 };
 
 }  // namespace panal

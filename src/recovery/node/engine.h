@@ -14,10 +14,6 @@ namespace panal {
 class ImagePuller;
 class LocalCertificateStore;
 
-// The directory at the top of a file system with the checkpoints of the data there. Backups leave it out, and
-// restores leave it in place.
-inline constexpr const char* kCheckpointsName = ".panal-data";
-
 // Runs the client as the agent of a project's home, and returns its response.
 using RunHomeClient = std::function<Task<Result<std::string>>(std::string mode, std::string request,
                                                               Duration timeout, CancelToken&)>;

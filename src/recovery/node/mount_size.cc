@@ -4,8 +4,8 @@
 
 #include "base/path.h"
 #include "io/event.h"
+#include "model/data_names.h"
 #include "recovery/node/coverage.h"
-#include "recovery/node/engine.h"
 
 namespace panal {
 

@@ -13,6 +13,7 @@
 #include "recovery/node/inventory.h"
 #include "recovery/node/mount_users.h"
 #include "recovery/node/replacement.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/node/standalone.h"
 #include "recovery/node/standalone_format.h"
 
@@ -34,6 +35,17 @@ bool is_one_off(const Container& container) {
 
 Result<StandaloneState> decode_records(const std::string& records) {
   return records.empty() ? StandaloneState{} : decode_json<StandaloneState>(records);
+}
+
+// The data is a mixture, and the remaining renames would add to whatever a restore has put there.
+Result<> check_no_checkpoint_is_returning(const BackupEngine& engine, const std::string& project) {
+  const std::string journal = engine.data_root + "/project-state/" + project + "/exchange.json";
+  if (!engine.restic.files.exists(journal)) return {};
+  return fail(
+      Code::kConflict,
+      fmt::format("an exchange of the data of project {} is unfinished: finish it with \"panal deploy\" "
+                  "or \"panal stack rollback\", or delete {} if its disk is lost",
+                  project, journal));
 }
 
 // ---- Containers
@@ -239,12 +251,22 @@ Task<Result<NodeReply>> take_cluster_volume_step(const BackupEngine& engine, con
 
 // ---- Other items
 
+Task<Result<>> check_previous_data(const BackupEngine& engine, const DataReplacement& replacement,
+                                   std::string saved_as) {
+  CO_TRY(const bool is_present, co_await replacement.has_previous_data());
+  CO_TRY(const bool is_partial, is_partly_removed(engine, saved_as));
+  if (is_present && !is_partial) co_return Result<>{};
+  co_return fail(Code::kNotFound, "its previous data, " + saved_as + ", was removed");
+}
+
 Task<Result<NodeReply>> take_item_step(const BackupEngine& engine, const NodeRequest& request,
                                        Cancel cancel) {
   const BackupItem& item = request.transfers.front().item;
   const std::string& step = request.operation;
   const bool stages = step == kStageData || step == kStageRemainingData;
   Repository repository(engine.restic, request.access(request.transfers.front()), cancel);
+  if (stages || step == kCheckPreviousData)
+    CO_TRYV(check_no_checkpoint_is_returning(engine, request.project));
   if (step == kStageData) CO_TRYV(co_await check_copy_exists(repository, item.copy.snapshot));
   if (item.kind == BackupKind::kClusterVolume)
     co_return co_await take_cluster_volume_step(engine, request, std::move(cancel));
@@ -263,6 +285,7 @@ Task<Result<NodeReply>> take_item_step(const BackupEngine& engine, const NodeReq
     CO_TRYV(co_await stop_containers(engine, request.project));
     CO_TRYV(co_await (step == kExchangeData ? replacement.exchange(request.nested_paths, reply)
                                             : replacement.revert(request.nested_paths, reply)));
+    if (step == kRevertData) forget_set_aside(engine, request.saved_as);
     reply.origin = (co_await find_data(engine, item)).value_or(FoundData{}).origin;
     const BackupItem previous{
         .kind = reply.saved_as.starts_with('/') ? BackupKind::kBind : BackupKind::kLocalVolume,
@@ -272,8 +295,8 @@ Task<Result<NodeReply>> take_item_step(const BackupEngine& engine, const NodeReq
     co_await replacement.remove_staged();
   } else if (step != kCheckPreviousData) {
     co_return fail(Code::kUnsupported, "unknown operation of a backup");
-  } else if (!request.saved_as.empty() && !(co_await replacement.has_previous_data()).value_or(false)) {
-    co_return fail(Code::kNotFound, "its previous data, " + request.saved_as + ", was removed");
+  } else if (!request.saved_as.empty()) {
+    CO_TRYV(co_await check_previous_data(engine, replacement, request.saved_as));
   }
   co_return reply;
 }
@@ -303,6 +326,8 @@ Task<NodeReply> survey_node(const BackupEngine& engine, std::string project) {
   reply.inventory.containers = own.value_or("");
   if (!own || records.omitted_count > 0)
     reply.error = "it has too many containers to record them: remove some";
+  if (const auto settled = check_no_checkpoint_is_returning(engine, project); !settled)
+    reply.error = settled.error().message;
   std::vector<LivePtr> others;
   for (const auto& [id, live] : engine.containers.all()) {
     if (is_in_project(live->record, project)) continue;

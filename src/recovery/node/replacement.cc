@@ -11,6 +11,7 @@
 #include "recovery/node/host_path_download.h"
 #include "recovery/node/ledger.h"
 #include "recovery/node/mount_users.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/node/sqlite_logs.h"
 #include "recovery/storage/snapshot_files.h"
 
@@ -282,9 +283,15 @@ Task<Result<>> DataReplacement::move_in(std::string incoming, std::string suffix
   CO_TRYV(check_is_not_in_use(engine_, item_));
   std::string outgoing = suffix.empty() ? "" : name_for(suffix);
   reply.saved_as = outgoing;
+  const bool is_listed = !request_.project.empty() && !outgoing.empty();
+  if (is_listed)
+    CO_TRYV(co_await project_restore::record_set_aside(
+        engine_, {request_.project, project_restore::make_data_id(suffix, stamp_), item_.name, outgoing,
+                  engine_.restic.loop.wall_now()}));
   if (is_volume()) {
-    CO_TRY(outgoing, co_await ensure_local_volume(
-                         engine_, {.name = reply.saved_as, .labels = {{kReplacedDataLabel, item_.name}}}));
+    Volume volume{.name = outgoing, .labels = {{kReplacedDataLabel, item_.name}}};
+    if (is_listed) volume.labels[kBackupLabel] = "skip";
+    CO_TRY(outgoing, co_await ensure_local_volume(engine_, std::move(volume)));
     CO_TRY(const Volume* saved, engine_.volumes.find(reply.saved_as));
     reply.saved_origin.created = saved->created;
   }
@@ -292,6 +299,9 @@ Task<Result<>> DataReplacement::move_in(std::string incoming, std::string suffix
                      is_whole = is_volume() || item_.is_file](HostFiles& files) -> Result<bool> {
     TRYV(is_whole ? exchange_by_name(files, path, incoming, outgoing, is_file)
                   : exchange_entries(files, mover, path, incoming, outgoing, kept));
+    // A volume with a quota has its checkpoints inside. Those of a subvolume cannot leave it.
+    const std::string copies = std::string("/") + kCheckpointsName;
+    if (is_whole && !is_file) (void)files.rename(outgoing + copies, path + copies);
     return is_present(files, outgoing);
   };
   if (is_volume()) engine_.volumes.lock(item_.name);

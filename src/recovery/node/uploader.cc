@@ -4,6 +4,7 @@
 
 #include "engine/images/save.h"
 #include "recovery/node/directory_upload.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/node/sqlite_logs.h"
 #include "recovery/node/suspension.h"
 
@@ -180,7 +181,8 @@ Task<Result<BackupCopy>> Uploader::upload_first_pass(const MountUsers& users, Li
   }
   live.dir = std::move(real);
   live.sqlite_flaw = co_await find_sqlite_flaw(engine_, next, live.dir);
-  DirectoryUpload upload(engine_.restic, repository(live.index));
+  DirectoryUpload upload(engine_.restic, repository(live.index),
+                         project_restore::list_backup_exclusions(engine_, live.dir));
   auto copy = co_await upload.add_live(live.dir, next.copy);
   co_await check_links(live.index, live.dir);
   live.mode = MountUsers(engine_.containers, request_.service_labels).mode_of(next);

@@ -8,6 +8,7 @@
 #include "base/path.h"
 #include "base/shell_words.h"
 #include "recovery/backups/setup.h"
+#include "recovery/node/set_aside.h"
 #include "recovery/project/release.h"
 #include "recovery/project/steps.h"
 #include "recovery/project/survey.h"
@@ -26,11 +27,15 @@ Result<Status> describe(const State& state) {
                 .failure = state.failure,
                 .blocker = state.blocker,
                 .can_undo = !state.stamp.empty() && (!state.is_undone() || !state.earlier.empty())};
-  for (const PlacedItem& placed : state.items)
+  for (const PlacedItem& placed : state.items) {
     status.items.push_back({placed.item.name, placed.node, placed.item.copy.time,
                             state.position.is_undo ? placed.reverted_as
                             : placed.was_empty     ? ""
                                                    : placed.saved_as});
+    // A cluster volume keeps its previous data among its own snapshots.
+    if (!status.items.back().saved_as.empty() && placed.item.kind != BackupKind::kClusterVolume)
+      status.data_id = make_data_id(state.position.is_undo ? kRevertedSuffix : kReplacedSuffix, state.stamp);
+  }
   TRY(const auto containers, decode_containers(state.goal()));
   for (const auto& [node_id, records] : containers)
     for (const StandaloneContainer& saved : records.containers)
@@ -143,6 +148,16 @@ Result<> check_none_is_active(ObjectEdit& edit, bool abandons) {
   active->failure = "it was given up, so the data may not match the release";
   active->blocker.clear();
   return write_state(edit, std::move(*active));
+}
+
+Result<> check_may_deploy(const ObjectTable& objects, const std::string& project) {
+  const std::optional<State> state = find_active(ObjectEdit(objects));
+  if (!state || state->project != project) return {};
+  if (state->position.step == Step::kPrepare || state->position.step == Step::kCleanUp) return {};
+  return fail(
+      Code::kConflict,
+      fmt::format("project {0} is being restored: \"panal backup restore --project {0}\" follows that",
+                  project));
 }
 
 // A restore pauses the backups. After the download, it also replaces the containers and holds the tasks.

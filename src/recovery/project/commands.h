@@ -21,6 +21,8 @@ Result<> store_new_restore(ObjectEdit& edit, State state);
 
 // For `backup resume`. Fails while a restore is active, unless `abandons` ends it where it is.
 Result<> check_none_is_active(ObjectEdit& edit, bool abandons);
+// Fails while a restore has stopped the project. A deployment would start it, or copy a mixture of its data.
+Result<> check_may_deploy(const ObjectTable& objects, const std::string& project);
 // Adds the problem of an active restore, in place of those that it causes.
 void check_progress(const ObjectTable& objects, DoctorReport& report);
 

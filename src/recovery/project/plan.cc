@@ -46,12 +46,11 @@ class Planner {
         add_image(item);
       else if (is_mounted(item))
         places[place_of(item)].push_back(&item);
+    Copies all;
+    for (const auto& [place, copies] : places) all.insert(all.end(), copies.begin(), copies.end());
+    TRY(included_, find_items(all, input_.request.included));
+    TRY(excluded_, find_items(all, input_.request.excluded));
     for (const auto& [place, copies] : places) TRYV(add_item(copies));
-    for (const auto* names : {&input_.request.included, &input_.request.excluded})
-      for (const std::string& name : *names)
-        if (!used_names_.contains(name))
-          return fail(Code::kNotFound,
-                      fmt::format("project {} has no item {} in backup {}", project_, name, manifest_.id));
     add_release_notes();
     keep_nested_items();
     return std::move(state_);
@@ -109,8 +108,9 @@ class Planner {
     TRY(mounts_[node.id], list_container_mounts(release_, id));
     const std::string& present = input_.nodes.at(id).survey->inventory.containers;
     for (const StandaloneContainer& container : saved.containers) {
-      project_directories_.insert(
-          label_value(container.record.config.labels, "com.docker.compose.project.working_dir"));
+      std::string directory =
+          label_value(container.record.config.labels, "com.docker.compose.project.working_dir");
+      if (directory.starts_with('/')) project_directories_.insert(std::move(directory));
       for (const StandaloneImage& image : container.images)
         images_.insert({node.id, image.has_reference ? image.reference : image.id});
       if (container.lacks_setup_files && !present.contains(container.record.id))
@@ -256,12 +256,41 @@ class Planner {
     return {};
   }
 
-  bool is_named(const std::vector<std::string>& names, const BackupItem& item) {
-    const auto found = std::ranges::find_if(names, [&item](const std::string& name) {
-      return name == item.id || (name.starts_with('/') ? clean_absolute_path(name) : name) == item.name;
+  // Only containers record the directory of their file. Without one, a relative path matches the end of a
+  // source.
+  bool has_name_in_file(const BackupItem& item, const std::string& name) const {
+    if (!name.starts_with('.'))
+      return item.name == project_ + "_" + name ||
+             (label_value(item.labels, "com.docker.compose.project") == project_ &&
+              label_value(item.labels, "com.docker.compose.volume") == name);
+    if (project_directories_.empty()) return item.name.ends_with(clean_absolute_path(name));
+    return std::ranges::any_of(project_directories_, [&](const std::string& directory) {
+      return item.name == clean_absolute_path(directory + "/" + name);
     });
-    if (found != names.end()) used_names_.insert(*found);
-    return found != names.end();
+  }
+
+  // An item's own name or ID comes before a name in the file.
+  Result<std::set<const BackupItem*>> find_items(const Copies& all,
+                                                 const std::vector<std::string>& names) const {
+    std::set<const BackupItem*> items;
+    for (const std::string& name : names) {
+      const std::string exact = name.starts_with('/') ? clean_absolute_path(name) : name;
+      Copies found;
+      for (const BackupItem* item : all)
+        if (item->id == name || item->name == exact) found.push_back(item);
+      if (found.empty())
+        std::ranges::copy_if(all, std::back_inserter(found),
+                             [&](const BackupItem* item) { return has_name_in_file(*item, name); });
+      if (found.empty())
+        return fail(Code::kNotFound,
+                    fmt::format("project {} has no item {} in backup {}", project_, name, manifest_.id));
+      for (const BackupItem* item : found)
+        if (item->name != found.front()->name)
+          return fail(Code::kInvalid, fmt::format("{} may mean {} or {}: use the full name", name,
+                                                  found.front()->name, item->name));
+      items.insert(found.begin(), found.end());
+    }
+    return items;
   }
 
   std::string explain_choice(const BackupItem& lost, const BackupItem* current) const {
@@ -314,8 +343,8 @@ class Planner {
     covered_names_.insert(first.name);
     bool is_included = false, is_excluded = false;
     for (const BackupItem* copy : copies) {
-      is_included |= is_named(input_.request.included, *copy);
-      is_excluded |= is_named(input_.request.excluded, *copy);
+      is_included |= included_.contains(copy);
+      is_excluded |= excluded_.contains(copy);
     }
     if (is_excluded) {
       staying_paths_.insert(resolve(first));
@@ -395,7 +424,8 @@ class Planner {
   // By the ID of the node in the backup.
   std::map<std::string, std::map<std::string, bool>> mounts_;
   std::set<std::pair<std::string, std::string>> images_;
-  std::set<std::string> used_names_, covered_names_, staying_paths_;
+  std::set<const BackupItem*> included_, excluded_;
+  std::set<std::string> covered_names_, staying_paths_;
   std::set<std::string> project_directories_;
   std::vector<std::string> incomplete_containers_;
 };

@@ -86,10 +86,6 @@ Result<> copy_metadata(int from, int to, const struct stat& info, const std::str
   return {};
 }
 
-bool belongs_to_restore(const std::string& name) {
-  return name.contains(kStagedSuffix) || name.contains(kReplacedSuffix) || name.contains(kRevertedSuffix);
-}
-
 Result<> move_entries_below(int from, int to, const std::vector<std::string>& kept,
                             const std::string& prefix) {
   struct stat own{};
@@ -195,6 +191,8 @@ Result<std::string> LinuxTreeMover::place(const std::string& from, const std::st
   (void)sync_open_dir(dir.get(), to);  // The files are in place.
   return first_saved;
 }
+
+Result<> LinuxTreeMover::remove_tree(const std::string& path) { return remove_synced(path); }
 
 Result<> LinuxTreeMover::remove_file(const std::string& path) {
   TRY(const Fd dir, open_parent_dir(path));

@@ -11,6 +11,7 @@ class LinuxTreeMover final : public TreeMover {
   Result<std::string> place(const std::string& from, const std::string& to, const std::string& saved_as,
                             const std::vector<std::string>& suffixes) override;
   Result<> remove_file(const std::string& path) override;
+  Result<> remove_tree(const std::string& path) override;
 };
 
 // These three fail if a symbolic link leads to one of their paths. Their changes are on the disk when they

@@ -20,6 +20,11 @@ def read(path):
         return file.read().strip()
 
 
+def find_data_id(result):
+    """Returns the ID that the closing message of a restore or an undo names."""
+    return re.search(r'"panal stack data rm \w+ (\S+)"', result.check().out)[1]
+
+
 class ProjectRestoreCase(RecoveryCase):
     managers, workers = 1, 0
 
@@ -49,13 +54,21 @@ class ProjectRestoreCase(RecoveryCase):
         return subprocess.run([PANAL, "backup", "restore", "--project", "shop", *flags], env=self.host.environment(), stdin=terminal,
                               capture_output=True).returncode
 
+    def list_data(self, *project):
+        """Returns the rows of the list of checkpoints and data that was set aside, by ID."""
+        rows = map(json.loads, self.panal("stack", "data", "ls", "--format", "json", *project).check().lines)
+        return {row["ID"]: row for row in rows}
+
+    def remove_data(self, identifier, project="shop"):
+        return self.panal("stack", "data", "rm", "--force", project, identifier)
+
     def progress(self):
         return self.host.api("GET", "/panal/backups/projects/shop").expect().json
 
-    def begin_and_wait_in_stop(self):
+    def begin_and_wait_in_stop(self, *flags):
         self.storage.write("log/gate", "")
-        client = subprocess.Popen([PANAL, "backup", "restore", "--project", "shop", "--yes"], env=self.host.environment(), stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.DEVNULL)
+        client = subprocess.Popen([PANAL, "backup", "restore", "--project", "shop", "--yes", *flags], env=self.host.environment(),
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.wait(lambda: self.progress()["Step"] == "stop", "the project stops")
         client.kill()
         client.wait()
@@ -112,6 +125,60 @@ class ComposeTest(ProjectRestoreCase):
         self.assertEqual(self.files(), ("v2", "new", "new"))
         self.assertEqual(read(glob.glob(self.shop + "/uploads.after-restore-*/file")[0]), "old")
         self.assertNotIn("before-restore", self.panal("volume", "ls").out)
+
+    def test_a_mount_has_its_name_in_the_file(self):
+        self.upgrade_badly()
+        for name in ("./db", "uploads", "../uploads"):
+            self.assertFails(self.restore("--exclude", name, "--yes"), "has no item " + name)
+        self.assertIn(self.log + " on", self.restore("--include", "../log").out)
+        self.restore("--exclude", "./uploads/", "--exclude", "db", "--exclude", "shop_db", "--yes").check()
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v2")
+        self.assertEqual(self.files(), ("v1", "new", "new"))
+
+    def test_what_it_sets_aside_is_listed_until_a_person_removes_it(self):
+        self.upgrade_badly()
+        self.storage.write("shop/uploads/large", "x" * 50_000)
+        before = find_data_id(self.restore("--yes"))
+        [row] = self.list_data().values()
+        self.assertEqual((row["ID"], row["Project"], row["Kind"]), (before, "shop", "set-aside"))
+        self.assertEqual(set(row["Mounts"].split(", ")), {"shop_db", self.shop, self.shop + "/uploads"})
+        self.assertRegex(row["Size"] + " " + row["CreatedSince"], r"^5\d(\.\d)?kB .*(second|minute)")
+        self.back_up()
+        self.assertEqual(([name for name in self.items() if "restore" in name], self.problems()), ([], {}))
+        files = self.panal("backup", "files", "--volume", self.shop, "-q").check().out
+        self.assertEqual(("uploads/file" in files, before in files), (True, False))
+
+        after = find_data_id(self.restore("--undo", "--yes"))
+        self.assertEqual((list(self.list_data()), self.files()), ([after], ("v2", "new", "new")))
+        before = find_data_id(self.restore("--yes"))
+        self.panal("system", "prune", "--volumes", "-f").check()
+        self.panal("volume", "prune", "-af").check()
+        self.assertEqual(set(self.list_data()), {before, after})
+
+        self.panal("create", "--name", "viewer", "-v", f"{self.shop}/uploads.{before}:/old", "alpine").check()
+        self.assertFails(self.remove_data(before), "container viewer mounts")
+        self.assertEqual(self.shell("shop_db-" + before, "cat schema"), "v2")
+        self.panal("rm", "viewer").check()
+        self.remove_data(before).check()
+        self.assertEqual((list(self.list_data()), glob.glob(self.storage.root + "/**/*before-restore*", recursive=True)), ([after], []))
+        self.assertNotIn(before, self.panal("volume", "ls").out)
+        started = runs(self.host)
+        refused = self.restore("--undo", "--yes")
+        self.assertFails(refused, before + ", was removed")
+        self.assertIn("cannot be undone. Nothing was changed.", refused.out)
+        self.assertEqual((runs(self.host), self.files()), (started, ("v1", "old", "new")))
+        self.back_up()
+        self.assertEqual(self.problems(), {})
+
+    def test_the_data_stays_while_an_undo_needs_it(self):
+        self.upgrade_badly()
+        before = find_data_id(self.restore("--yes"))
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
+        self.begin_and_wait_in_stop("--undo")
+        self.assertFails(self.remove_data(before), "has not ended, and needs " + before)
+        os.remove(self.log + "/gate")
+        self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2")
+        self.wait(lambda: self.progress()["Step"] == "ended", "the undo ends")
 
     def test_it_survives_the_client_and_the_daemon(self):
         self.upgrade_badly()
@@ -186,6 +253,69 @@ class ComposeTest(ProjectRestoreCase):
         self.assertEqual(on_host(f"tail -1 {disk}/orders; ls {disk}/.before-restore-*"), "100000\nschema")
         self.back_up()
         self.assertEqual(self.problems(), {})
+
+
+class CheckpointTest(ProjectRestoreCase):
+    def setUp(self):
+        super().setUp()
+        self.form_swarm()
+        self.shop = Copy(self.host, self.storage.directory("shop").directory)
+        self.disk = self.storage.directory("disk").directory
+        self.on_host(f"mount -t tmpfs none {self.disk}")
+        for version in ("v1", "v2"):
+            self.build_image("shop:" + version, version)
+        self.deploy("v1").check()
+        self.wait_starts("v1 on")
+        self.set_target(self.storage.directory(), "--bind-mounts", "all")
+
+    def on_host(self, script):
+        return self.host.run_in("nsenter", "-m", "-t", str(self.host.engine_pid), "sh", "-ec", script).check().out.strip()
+
+    def deploy(self, version):
+        app = {**self.app(version, self.disk + ":/db", "files:/files"), "image": "shop:" + version, "labels": {"panal.checkpoint": "-/log"}}
+        self.shop.describe({"volumes": {"files": {}}}, app=app)
+        return self.shop.deploy("--yes")
+
+    def last_start(self):
+        return read(self.log + "/starts").splitlines()[-1]
+
+    def test_each_leaves_the_files_of_the_other_in_place(self):
+        self.host.exec("shop-app-1", "sh", "-c", "echo later > /db/order").check()
+        self.deploy("v2").check()
+        [checkpoint] = self.list_data()
+        # A volume with a quota has its checkpoints there.
+        self.shell("shop_files", "mkdir .panal-data; touch .panal-data/copy")
+        self.host.exec("shop-app-1", "sh", "-c", "head -c 5000000 /dev/zero > /db/large").check()
+        before = find_data_id(self.restore("--yes"))
+        self.assertEqual((self.last_start(), self.on_host("ls " + self.disk)), ("v1 on v1", "schema"))
+        self.assertEqual((set(self.list_data()), self.shell("shop_files", "ls .panal-data")), ({checkpoint, before}, "copy"))
+
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual(self.on_host(f"cd {self.disk}; cat order; ls .{before}").split(), ["later", "large", "order", "schema"])
+        self.deploy("v2").check()
+        [size] = [row["Size"] for row in self.list_data().values() if row["Kind"] == "checkpoint"]
+        self.assertEqual((size, self.on_host(f"find {self.disk}/.panal-data -name '*restore*'")), ("9B", ""))
+
+        self.restore("--undo", "--yes").check()
+        self.assertEqual((self.last_start(), self.on_host("ls " + self.disk).split()), ("v2 on v2", ["large", "order", "schema"]))
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual((self.last_start(), self.on_host("ls " + self.disk).split()), ("v1 on v1", ["order", "schema"]))
+
+    def test_neither_begins_during_the_other(self):
+        self.deploy("v2").check()
+        journal = self.host.api("GET", "/info").expect().json["DockerRootDir"] + "/project-state/shop/exchange.json"
+        self.on_host(f"echo [] > {journal}")
+        started = runs(self.host)
+        self.assertFails(self.restore("--yes"), "an exchange of the data of project shop is unfinished")
+        self.assertEqual(runs(self.host), started)
+        self.on_host("rm " + journal)
+
+        self.begin_and_wait_in_stop()
+        for refused in (self.deploy("v1"), self.panal("stack", "rollback", "--data", "--yes", "shop", "1")):
+            self.assertFails(refused, "project shop is being restored")
+        os.remove(self.log + "/gate")
+        self.wait(lambda: self.progress()["Step"] == "ended", "the restore ends")
+        self.assertEqual((self.last_start(), self.progress()["Failure"]), ("v1 on v1", ""))
 
 
 class NeighborTest(ProjectRestoreCase):
@@ -279,6 +409,9 @@ class SwarmTest(ProjectRestoreCase):
         self.set_target(self.storage.directory())
         self.deploy_stack("v2")
         self.panal("secret", "rm", "shop_v1").check()
+        plan = self.restore("--exclude", "db", "--include", "./log").out
+        self.assertNotIn("shop_db on", plan)
+        self.assertIn(self.log + " on node2", plan)
         self.assertIn("automatic updates pause", self.restore("--yes").check().err)
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1")
         self.assertEqual(self.state(), (["v1", "v1"], False))
@@ -288,6 +421,10 @@ class SwarmTest(ProjectRestoreCase):
         self.assertEqual(self.state(), (["v2", "v2"], True))
 
         self.panal("stack", "rm", "shop").check()
+        [(after, row)] = self.list_data().items()
+        self.assertEqual((row["Node"], row["Mounts"]), ("node2", "shop_db"))
+        self.remove_data(after).check()
+        self.assertNotIn(after, self.panal("volume", "ls", node=2).out)
         self.restore("--yes").check()
         self.wait_starts("v1 on", "v2 on v1", "v1 on v1", "v2 on v2", "v1 on v1")
         self.assertEqual(self.state(), (["v1", "v1"], False))
@@ -314,6 +451,7 @@ class SwarmTest(ProjectRestoreCase):
         deploy("v1")
         self.set_target(self.storage.directory(), "--bind-mounts", "all")
         deploy("v2")
+        self.assertEqual(["/db on" in self.restore(*flags).out for flags in ((), ("--exclude", "./db"))], [True, False])
         self.restore("--yes").check()
         check("v1")
         self.restore("--undo", "--yes").check()
@@ -323,3 +461,6 @@ class SwarmTest(ProjectRestoreCase):
         self.assertEqual((starts.count("v2 on v1"), list(containers(self.host))), (1, ["shop-app-1"]))
         deploy("v3")
         check("v3")
+        self.panal("stack", "rm", "shop").check()
+        [row] = [row for row in self.list_data("shop").values() if "after-restore" in row["ID"]]
+        self.assertIn("/db", row["Mounts"])

@@ -181,7 +181,7 @@ void DataChecker::check_leaks() {
     }
   for (const auto& [path, file] : world_.disk.list_all_files()) {
     const bool is_copy =
-        path.contains(project::kCopiesName) || is_within(path, lifetime_sim::kStateDirectory + "/data");
+        path.contains(kCheckpointsName) || is_within(path, lifetime_sim::kStateDirectory + "/data");
     const auto has_file = [&path](const std::string& directory) { return is_within(path, directory); };
     if (is_copy || set_aside_.contains(file))
       world_.expect(std::ranges::any_of(directories, has_file), path + " has leaked");

@@ -22,7 +22,7 @@ const msg = defineMessages({
   'before-failure': ['Checkpoint from before a failure', 'Punto de control anterior a un fallo'],
   'set-aside': ['Set aside', 'Datos apartados'],
   none: ['None. A deployment takes a checkpoint before it gives a container another image.', 'Ninguno. Un despliegue crea un punto de control antes de cambiar la imagen de un contenedor.'],
-  note: ["A checkpoint expires after seven days. Data that was set aside stays until you remove it. To return to either, open the project's Revisions.", 'Un punto de control caduca a los siete días. Los datos apartados se conservan hasta que los borres. Para volver a ellos, abre las Revisiones del proyecto.'],
+  note: ["A checkpoint expires after seven days. Data that was set aside stays until you remove it. To return to either, open the project's Revisions, or undo its restore under Backups.", 'Un punto de control caduca a los siete días. Los datos apartados se conservan hasta que los borres. Para volver a ellos, abre las Revisiones del proyecto, o deshaz su restauración en Copias.'],
   removal: ['This permanently deletes {size} on {node}, which is a copy of {mounts}. The live data stays.', 'Esto borra de forma permanente {size} en {node}, que son una copia de {mounts}. Los datos en uso se conservan.'],
   noRollback: ['A rollback can no longer return this data.', 'Volver atrás ya no podrá recuperar estos datos.'],
   onlyCopy: ['It may have the only copy of some writes.', 'Puede contener la única copia de algunas escrituras.'],
