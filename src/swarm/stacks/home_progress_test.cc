@@ -2,6 +2,7 @@
 
 #include "swarm/stacks/first_start.h"
 #include "swarm/stacks/stack_cluster_test.h"
+#include "swarm/stacks/undo.h"
 
 namespace panal::test {
 
@@ -357,6 +358,14 @@ TEST_CASE("home progress: an undo waits for the verdict of a first start") {
     home.step();
   }
   CHECK_FALSE(is_awaited());
+}
+
+TEST_CASE("home progress: only the undo of a swarm service waits for the reading of its output") {
+  JudgedHome home;
+  home.history.meta.id = "shop";
+  CHECK(stacks::time_to_read_failure(home.history, {.service = "shop_web"}) == 0s);
+  CHECK(stacks::time_to_read_failure(home.history, {.service = "shop_api"}) == 1s);
+  CHECK(stacks::time_to_read_failure(home.history, {.service = "shop_api", .task_id = "1"}) == 5s);
 }
 
 TEST_CASE("home progress: the activity of an open run is progress") {

@@ -280,11 +280,16 @@ Command revise_undo(const Context& context, const StackHistory& history, const A
   return command;
 }
 
+// The home reads a container's output as the first step of its undo.
+Duration time_to_read_failure(const StackHistory& history, const DeploymentFailure& failure) {
+  const RecordedHome* home = history.current_home();
+  if (home && home->release.find(name_for_user(history, failure.service))) return {};
+  return !failure.task_id.empty() && !failure.output ? kFailureLogTimeout : kFailureLogGrace;
+}
+
 Command begin_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize) {
   const StackDeployment& deployment = *history.active_deployment();
-  const bool awaits_output = !deployment.failure.task_id.empty() && !deployment.failure.output;
-  if (!has_elapsed(context.now, deployment.state_changed,
-                   awaits_output ? kFailureLogTimeout : kFailureLogGrace))
+  if (!has_elapsed(context.now, deployment.state_changed, time_to_read_failure(history, deployment.failure)))
     return {};
   DeploymentUndo undo(context, history, authorize);
   const bool must_wait = awaits_first_start(deployment, context.now) ||

@@ -16,5 +16,7 @@ Command begin_undo(const Context& context, const StackHistory& history, const Au
 Command revise_undo(const Context& context, const StackHistory& history, const AuthorizeCommand& authorize);
 // Ends the active deployment, because the swarm has rejected its undo.
 Command fail_undo(const Context& context, const StackHistory& history, const std::string& reason);
+// Returns how long the undo waits, so that it does not remove the output of what has failed too early.
+Duration time_to_read_failure(const StackHistory& history, const DeploymentFailure& failure);
 
 }  // namespace panal::stacks
