@@ -173,7 +173,7 @@ class LocalMover final : public DataMover {
 
   Result<> discard(const std::string& directory) override {
     const std::string path = resolve_data_root(directory);
-    TRYV(forget_copy(path + kLocalCopyData));
+    if (local_disk().status(path).is_directory()) TRYV(forget_copy(path + kLocalCopyData));
     return remove_synced(path);
   }
 
