@@ -4,12 +4,18 @@
 
 namespace panal::lifetime_sim {
 
+// `sim --upgrades` judges those.
+static bool is_in_checkpoint(const std::string& path) {
+  return path.contains(project::kCopiesName) || path.starts_with(kStateDirectory + "/data/");
+}
+
 Facts Facts::observe(World& world, const std::string& project) {
   Facts facts;
   for (const std::string& top : {kDataRoot + "/projects", kToolVolume, kSecondDisk, kPersonHome,
                                  std::string("/opt"), std::string("/srv"), std::string("/root")})
     for (const auto& [path, file] : MemoryDisk::list_files(world.disk.find(top), top)) {
       if (name_of_file(path) == kRowsFile || name_of_file(path) == kFormatFile) continue;
+      if (is_in_checkpoint(path)) continue;
       facts.files[path] = file->content;
       facts.modes[path] = file->status.mode;
     }
@@ -58,7 +64,8 @@ std::string read_variable(const SimContainer& container, const std::string& name
 
 static InodePtr find_row(const World& world, int row) {
   for (const auto& [path, file] : world.disk.list_all_files())
-    if (name_of_file(path) == kRowsFile && has_row(file->content, row)) return file;
+    if (name_of_file(path) == kRowsFile && has_row(file->content, row) && !is_in_checkpoint(path))
+      return file;
   return nullptr;
 }
 

@@ -18,7 +18,7 @@ struct DeployCommand {
   Texts edits = {};                        // of the browser, by relative path
   std::optional<HomeRelease> target = {};  // of a rollback
   Answer answer = Answer::kAgrees;
-  bool skips_checkpoint = true, returns_data = false;
+  bool skips_checkpoint = false, returns_data = false;
 };
 
 // Returns the regular files and links that the sender offers, by relative path.
