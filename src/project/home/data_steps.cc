@@ -31,7 +31,7 @@ Result<DataSets> DataSteps::select_due(DataSets planned, const std::vector<std::
                                        const HomeState& home) const {
   TRY(DataSets sets, read_data_sets(machine_.disk, store_));
   for (DataSet& set : sets) {
-    if (set.deployment != deployment_) continue;
+    if (set.deployment != deployment_ || set.state > State::kCheckpoint) continue;
     std::erase_if(planned, [&set](const DataSet& other) { return other.overlaps(set); });
     bool is_replaced = false, has_old_run = false;
     const auto note = [&](const Container& run) {
@@ -189,7 +189,8 @@ Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
   return {};
 }
 
-Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) const {
+Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home,
+                             const std::vector<std::string>& working_ids) const {
   const Images images = find_data_images(home, list_recorded_images(home));
   std::vector<Exchange> exchanges;
   std::vector<std::string> stopping;
@@ -203,7 +204,8 @@ Result<> DataSteps::exchange(const DataSets& incoming, const HomeState& home) co
     for (const std::string& name : set.upgraded) outgoing.images[name];
     std::erase_if(outgoing.images, [&images](const auto& entry) { return !images.contains(entry.first); });
     for (auto& [name, id] : outgoing.images) id = images.at(name);
-    outgoing.was_working = has_working_clients(outgoing, home, machine_.now());
+    outgoing.was_working =
+        has_name(working_ids, set.id) || has_working_clients(outgoing, home, machine_.now());
     for (size_t i = 0; i < set.copies.size(); ++i) {
       TRY(outgoing.copies[i].directory, make_directory(outgoing.id, i, set.copies[i]));
     }

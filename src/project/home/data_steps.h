@@ -24,7 +24,8 @@ class DataSteps {
   // Stops all that uses the sets' mounts, sets the live data aside, and puts the sets in its place. No
   // container of the project can start until end_exchange(), so none runs on a mixture or with the wrong
   // image.
-  Result<> exchange(const DataSets& incoming, const HomeState& home) const;
+  Result<> exchange(const DataSets& incoming, const HomeState& home,
+                    const std::vector<std::string>& working_ids = {}) const;
   // Makes the renames that an interrupted exchange has left. It ends one of an earlier deployment.
   Result<> finish_exchange() const;
   Result<> end_exchange() const;

@@ -228,16 +228,18 @@ class OrderRunner {
   // The data that a rollback has exchanged may have other files, and it is then too late for a refusal.
   Result<> plan(bool takes_checkpoints) {
     const bool deploys = order_.action == HomeAction::kDeploy;
-    if (deploys) snapshot_ = store_.read_snapshot().value_or(Snapshot());
-    const bool has_begun = deploys && snapshot_.deployment == order_.deployment;
+    if (order_.action != HomeAction::kRestore) snapshot_ = store_.read_snapshot().value_or(Snapshot());
+    const bool has_snapshot = snapshot_.deployment == order_.deployment, has_begun = deploys && has_snapshot;
+    // The deployment may have failed before its checkpoint, so a return to its release is an upgrade too.
+    const bool upgrades = deploys || (order_.action == HomeAction::kReturn && has_snapshot);
     if (has_begun) home_.is_deployed = snapshot_.was_deployed;
     if (has_begun && !is_first_) {
       Images& images = goal_.base_images.emplace();
       for (const HomeService& service : snapshot_.last.services) images[service.name] = service.image_id;
     }
     const bool is_waived = goal_.release.waives_checkpoints ||
-                           (has_begun ? snapshot_.skips_checkpoint : goal_.intent.skips_checkpoint);
-    goal_.takes_checkpoints = takes_checkpoints && deploys && !is_waived;
+                           (has_snapshot ? snapshot_.skips_checkpoint : goal_.intent.skips_checkpoint);
+    goal_.takes_checkpoints = takes_checkpoints && upgrades && !is_waived;
     TRY(const DataSets sets, read_data_sets(machine_.disk, store_));
     const bool has_exchanged = !deploys && std::ranges::any_of(sets, [this](const DataSet& set) {
       return set.deployment == order_.deployment && set.state == DataSet::State::kSetAside;
@@ -256,7 +258,7 @@ class OrderRunner {
         goal_.takes_checkpoints ? data_.select_due(plan_.checkpoints, services_, home_) : DataSets());
     if (!checkpoints_.empty() || !plan_.returning.empty()) {
       files_lock = Fd();
-      TRYV(checkpoints_.empty() ? data_.exchange(plan_.returning, home_)
+      TRYV(checkpoints_.empty() ? data_.exchange(plan_.returning, home_, goal_.intent.working_sets)
                                 : data_.begin_checkpoints(checkpoints_));
       TRY(files_lock, store_.lock_files(goal_.release.root));
       TRYV(survey());

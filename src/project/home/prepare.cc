@@ -280,6 +280,8 @@ Result<Preparation> prepare_rollback(const Machine& machine, const Store& store,
   TRY(const Plan plan, make_plan(machine, store, home, goal));
   for (const ResolvedService& service : goal.release.services)
     TRYV(check_has_image(machine.engine, service, *request.target));
+  for (const DataSet& set : plan.returning)
+    if (has_working_clients(set, home, machine.now())) goal.intent.working_sets.push_back(set.id);
   Preparation out{.release = *request.target, .can_return_data = data_sets.has_value()};
   TRYV(describe_plan(home, goal, plan, request.consent, out));
   TRYV(leave_intent(store, HomeAction::kRestore, request, out, std::move(goal.intent)));

@@ -212,14 +212,15 @@ class CheckpointPlanner {
            std::ranges::any_of(unit.writers, [&](const std::string& name) { return is_server(name, unit); });
   }
 
-  // Removes the first mount from the list, and all that a changed service links to it.
+  // Removes the first mount from the list, and all that a changed service or a writer links to it.
   std::vector<Unit*> extract_group(std::vector<Unit*>& units) const {
     std::vector<Unit*> group = {units.front()};
     units.erase(units.begin());
     for (size_t next = 0; next < group.size(); ++next)
       for (const std::string& client : group[next]->clients)
         std::erase_if(units, [&](Unit* unit) {
-          const bool is_linked = is_changed(client) && unit->clients.contains(client);
+          const bool writes = group[next]->writers.contains(client) || unit->writers.contains(client);
+          const bool is_linked = (is_changed(client) || writes) && unit->clients.contains(client);
           if (is_linked) group.push_back(unit);
           return is_linked;
         });

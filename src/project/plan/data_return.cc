@@ -50,6 +50,12 @@ static DataSets choose(const DataSets& sets, const HomeState& home, const Releas
       optional.push_back(&set);
   }
   std::vector<const DataSet*>& candidates = needed.empty() ? optional : needed;
+  // The project has gone on with other data since it set this aside.
+  std::erase_if(candidates, [all = candidates](const DataSet* set) {
+    return set->state == State::kSetAside && std::ranges::any_of(all, [set](const DataSet* other) {
+             return other->state != State::kSetAside && other->time > set->time && other->covers(*set);
+           });
+  });
   std::ranges::stable_sort(candidates, std::greater(), rank);
   DataSets chosen;
   for (const DataSet* set : candidates) {

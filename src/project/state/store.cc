@@ -54,6 +54,7 @@ void fields(A& a, Intent& intent) {
   a.opt("Images", intent.images);
   a.opt("NoCheckpoint", intent.skips_checkpoint);
   a.opt("DataSets", intent.data_sets);
+  a.opt("WorkingSets", intent.working_sets);
 }
 template <class A>
 void fields(A& a, Snapshot& snapshot) {

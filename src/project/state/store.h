@@ -47,7 +47,8 @@ struct Intent {
   std::vector<std::string> manifests = {};       // of all releases that must remain usable
   std::vector<std::string> images = {};          // their IDs, likewise
   bool skips_checkpoint = false;
-  std::vector<std::string> data_sets = {};  // the IDs of those that a rollback returns
+  std::vector<std::string> data_sets = {};     // the IDs of those that a rollback returns
+  std::vector<std::string> working_sets = {};  // those whose clients worked before its order stopped them
 };
 
 // What the node had when a deployment began, for its undo.

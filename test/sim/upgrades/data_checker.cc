@@ -48,6 +48,7 @@ void DataChecker::read_transfers() {
       copies_.insert(file);
       continue;
     }
+    copies_.erase(file);  // A checkpoint may return and be set aside within one command.
     set_aside_[file] = file->content;
     for (const SimContainer& container : world_.engine.containers)
       world_.expect(!container.held.contains(layout_.name_mount(name)),

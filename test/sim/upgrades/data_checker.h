@@ -12,10 +12,6 @@
 
 namespace panal::upgrade_sim {
 
-inline bool has_unfinished_exchange(const World& world) {
-  return world.disk.exists(lifetime_sim::kStateDirectory + "/exchange.json");
-}
-
 class DataChecker {
  public:
   DataChecker(World& world, const Layout& layout, Programs& programs);

@@ -170,8 +170,12 @@ void Person::deploy() {
   const DeployCommand command{.directory = kDirectory, .skips_checkpoint = random_.chance(0.04)};
   world_.note(command.skips_checkpoint ? "deploy --no-checkpoint" : "deploy");
   world_.disk.put(kDirectory + "/compose.yaml", layout_.write());
-  const bool has_worked = works();
   const HomeRelease base = leader_.current();
+  // The undo of a first deployment leaves a revision with only the services that have stayed.
+  const auto is_in_base = [&base](const auto& entry) {
+    return base.find(entry.first) || !entry.second.listens();
+  };
+  const bool has_worked = works() && std::ranges::all_of(layout_.services, is_in_base);
   const size_t first_row = programs_.rows.size();
   const std::set<std::string> families = list_upgraded_families();
   const bool is_exchanging = has_unfinished_exchange(world_);
@@ -188,7 +192,7 @@ void Person::deploy() {
     failure_.reset();
   if (command.skips_checkpoint || !have_migrated_only(first_row, std::bind_front(&Person::is_covered, this)))
     failure_.reset();
-  if (works() && !has_data_stayed) failure_.reset();
+  if (outcome.ending <= Ending::kSucceeded || (works() && !has_data_stayed)) failure_.reset();
   // The history may be short.
   if (failure_ && std::ranges::count(leader_.revisions(), failure_->base.content, &HomeRelease::content) == 0)
     failure_.reset();

@@ -232,10 +232,12 @@ void Programs::run_for(Duration duration, const std::function<bool()>& is_over) 
   if (world_.host.now >= end && duration >= 30s) world_.mover.sync();
 }
 
+// A trial lasts until its undo has finished.
 void Programs::begin_watch() {
+  forget_conduct();
+  if (has_unfinished_exchange(world_)) return;
   settled_images_.clear();
   for (const SimContainer& container : world_.engine.containers) settled_images_.insert(container.image.id);
-  forget_conduct();
 }
 
 void Programs::forget_conduct() {

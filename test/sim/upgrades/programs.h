@@ -23,6 +23,10 @@ struct Row {
   int schema = 0;  // of a migration
 };
 
+inline bool has_unfinished_exchange(const World& world) {
+  return world.disk.exists(lifetime_sim::kStateDirectory + "/exchange.json");
+}
+
 // Returns nothing for a torn file.
 std::optional<std::set<size_t>> parse_rows(const std::string& content);
 
