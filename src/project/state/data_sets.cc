@@ -114,18 +114,21 @@ static bool may_be_failing(const Container& container, WallTime now) {
 // One with a restart policy may have been stopped between two crashes.
 static bool is_stopped(const Container& container) {
   const std::string policy = string_at(container.inspected, {"HostConfig", "RestartPolicy", "Name"});
-  return !container.is_active() && (policy == "always" || policy == "unless-stopped");
+  const bool restarts = policy == "always" || policy == "unless-stopped";
+  return container.state == "created" || (restarts && !container.is_active());
 }
 
-// None of them may fail, and neither an upgraded one nor a database may be stopped or absent.
+// None of them may fail, and neither an upgraded one nor a database may be stopped or absent. A job shows
+// nothing, because its container outlasts a rollback.
 bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now) {
   bool runs = false;
   for (const auto& [name, id] : set.images) {
+    if (is_awaited(home, name)) continue;
     const bool is_needed =
         std::ranges::count(set.upgraded, name) + std::ranges::count(set.databases, name) > 0;
     if (!home.containers.contains(name)) {
       const bool is_deployed = home.previous && home.previous->find(name);
-      if (is_needed && is_deployed && !is_awaited(home, name)) return false;
+      if (is_needed && is_deployed) return false;
       continue;
     }
     for (const Container& container : home.containers.at(name)) {
