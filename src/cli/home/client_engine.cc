@@ -20,6 +20,9 @@ namespace {
 using project::Container;
 using project::Resource;
 
+// With the delays of a restart policy, they take about a minute.
+constexpr int kMaxDependencyRestarts = 9;
+
 class ClientEngine final : public project::Engine {
  public:
   explicit ClientEngine(const compose::Context& ctx) : ctx_(ctx), client_(ctx.client) {}
@@ -193,7 +196,9 @@ class ClientEngine final : public project::Engine {
       return response && bool_at(*response, {"FirstStart"});
     };
     return compose::start_services(ctx_, lifecycle,
-                                   {.services = selection.services, .may_become_healthy = is_first_start});
+                                   {.services = selection.services,
+                                    .may_become_healthy = is_first_start,
+                                    .max_restarts = kMaxDependencyRestarts});
   }
 
   Result<> while_paused(const std::vector<std::string>& ids, Duration deadline,

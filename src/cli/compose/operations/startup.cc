@@ -5,6 +5,7 @@
 #include <deque>
 #include <thread>
 
+#include "base/json_path.h"
 #include "cli/compose/operations/last_output.h"
 #include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/readiness.h"
@@ -26,6 +27,13 @@ bool has_exited(const client::ContainerDetails& container) {
 Result<bool> is_condition_met(const Context& ctx, const StartOptions& options, Condition condition,
                               const ProjectContainer& container) {
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
+  if (options.max_restarts > 0 && state.status == "restarting") {
+    TRY(const Json details, ctx.client.containers().inspect_raw(container.id));
+    if (int_at(details, {"RestartCount"}) >= options.max_restarts)
+      return fail(Code::kInternal, "service " + container.service +
+                                       ": its container keeps restarting; its last run exited with code " +
+                                       std::to_string(state.exit_code));
+  }
   if (condition == Condition::kCompleted) {
     if (!has_exited(state)) return false;
     if (state.exit_code == 0) return true;

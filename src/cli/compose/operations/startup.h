@@ -18,6 +18,7 @@ struct StartOptions {
   const std::atomic<bool>* cancelled = nullptr;
   // Returns whether a dependency on the service is still awaited although it is unhealthy.
   std::function<bool(const std::string& service)> may_become_healthy = nullptr;
+  int max_restarts = 0;  // of an awaited dependency; 0 is unlimited
 };
 
 // Starts every container of these services that is not running. Returns the first error.
