@@ -81,7 +81,7 @@ Task<void> ProjectWatch::visit(LivePtr live) {
   if (live->removed) co_return;
   Entry& entry = find_entry(container);
   const MonoTime now = loop_.now();
-  const bool is_look_due = now >= entry.next_look && is_ready_to_serve(container);
+  const bool is_look_due = now >= entry.next_look;
   const bool is_sample_due = now >= entry.next_sample;
   if (is_look_due && entry.record.may_have_served()) entry.next_look = now + kLongLookInterval;
   if (is_sample_due) entry.next_sample = now + kSampleInterval;
@@ -112,7 +112,10 @@ void ProjectWatch::record(const Container& container, const Result<SocketUse>& s
   const bool is_visible =
       sockets ? is_builtin_runtime(container.host.runtime) : sockets.error().code == Code::kNotFound;
   if (!is_listening && !is_visible) record.add_gap();
-  record.observe(is_listening, loop_.now());
+  // A published port and the project's own proxy take requests whatever the health check says.
+  const bool is_ready = is_ready_to_serve(container);
+  if (is_listening && !is_ready && sockets->has_accepted) record.add_gap();
+  record.observe(is_listening && is_ready, loop_.now());
   if (sockets && is_visible) found->second.ports = sockets->ports;
   on_change(container);
 }
@@ -137,9 +140,8 @@ Task<ProjectWatch::Conduct> ProjectWatch::observe(LivePtr live) {
   const Container& container = live->record;
   Conduct conduct;
   if (is_up(container.state.phase)) {
-    const bool was_ready = is_ready_to_serve(container);
     const Result<SocketUse> sockets = co_await read_sockets(live);
-    if (was_ready) record(container, sockets);
+    record(container, sockets);
     conduct.has_connections = sockets ? sockets->has_connections : sockets.error().code != Code::kNotFound;
   }
   if (const auto found = entries_.find(container.id); found != entries_.end())

@@ -12,7 +12,7 @@ namespace panal {
 class ServiceRecord {
  public:
   void observe(bool is_serving, MonoTime now);
-  // The container has run while nobody could look at it.
+  // The container may have served without being seen to.
   void add_gap();
 
   bool may_have_served() const { return may_have_served_; }

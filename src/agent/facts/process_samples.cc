@@ -40,6 +40,14 @@ std::map<std::string, int64_t> read_process_io(int pid) {
   return counters;
 }
 
+// The file has a line with the names of the TCP counters, and then one with their values.
+bool has_accepted_connection(int pid) {
+  constexpr size_t kPassiveOpensField = 6;
+  const std::string text = read_file(process_dir(pid) + "/net/snmp").value_or("");
+  const std::vector<std::string> values = split(text.substr(std::min(text.rfind("Tcp:"), text.size())), ' ');
+  return values.size() <= kPassiveOpensField || values[kPassiveOpensField] != "0";
+}
+
 // Returns the inodes.
 std::set<uint64_t> list_open_sockets(int pid) {
   constexpr std::string_view kPrefix = "socket:[";
@@ -86,7 +94,7 @@ Result<ProcessTotals> read_process_totals(int init_pid, const std::set<int>& pid
 Result<SocketUse> read_socket_use(int init_pid, const std::set<int>& pids) {
   TRY(const TcpTable table, read_tcp_table(init_pid));
   std::map<uint64_t, uint16_t> unassigned = table.listeners;
-  SocketUse use;
+  SocketUse use{.has_accepted = has_accepted_connection(init_pid)};
   for (const int pid : pids) {
     if (unassigned.empty()) break;
     for (const uint64_t inode : list_open_sockets(pid))

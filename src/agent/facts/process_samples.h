@@ -12,7 +12,8 @@ namespace panal {
 Result<ProcessTotals> read_process_totals(int init_pid, const std::set<int>& pids);
 
 struct SocketUse {
-  std::set<uint16_t> ports;      // that listen on an address other than a loopback address
+  std::set<uint16_t> ports;  // that listen on an address other than a loopback address
+  bool has_accepted = true;  // The network namespace has had a connection to a listener, also from inside.
   bool has_connections = false;  // to such a port, from such an address
 };
 // Considers the TCP sockets in the network namespace of `init_pid`. Only the listeners of `pids` count.

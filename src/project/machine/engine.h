@@ -61,7 +61,7 @@ struct ImageRequest {
 // What a container has shown since it was created. It serves while it listens on a port that others can
 // reach, and passes its health check if it has one.
 struct Conduct {
-  bool may_have_served = true;    // It is false only if the daemon has watched the container all the time.
+  bool may_have_served = true;  // It is also true if it was unwatched, or took a connection while unhealthy.
   Duration longest_service = {};  // without an interruption
   bool has_connections = false;   // Someone outside it is connected to one of its ports now.
 };
