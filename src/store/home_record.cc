@@ -102,7 +102,9 @@ void conclude_home_progress(StackHistory& history, StackDeployment& deployment) 
   }
   deployment.plan.home = HomePlan();
   deployment.home.prior.reset();
-  deployment.home.runs.clear();
+  // The result says whether the data has returned.
+  std::erase_if(deployment.home.runs,
+                [](const HomeRun& run) { return run.data.with_data.empty() || !run.error.empty(); });
 }
 
 }  // namespace panal

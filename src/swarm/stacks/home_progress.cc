@@ -13,6 +13,9 @@ namespace {
 
 constexpr const char* kMayBeMigrating = "; waiting, because it may be migrating its data";
 
+// The node may need this long to report the listeners of a new run.
+constexpr Duration kFirstLookTimeout = 5s;
+
 using Containers = std::vector<HomeContainer>;
 using PriorCondition = PriorService::Condition;
 
@@ -184,6 +187,10 @@ class HomeObserver {
     seen.is_running = true;
     if (facts.status != kRunning) return note(seen.wait, "waiting for its health check");
     const Stage stage = is_young ? Stage::kStarted : Stage::kServing;
+    const bool has_listened = !find_prior_service(progress_, service.name).ports.empty();
+    const bool awaits_look = !facts.listeners && Duration(container.uptime) < kFirstLookTimeout;
+    if (has_listened && awaits_look && find_first_start(container))
+      return note(seen.wait, "checking its ports");
     return facts.listeners && !service.must_complete ? read_ports(container, stage, seen) : stage;
   }
 

@@ -31,7 +31,8 @@ struct DeploymentJudge::Member {
   Judgment judgment = {};
   const Service* service = nullptr;
   const HomeService* at_home = nullptr;
-  bool may_return = false;  // to the version that a rollback or an undo has replaced
+  bool may_return = false;      // to the version that a rollback or an undo has replaced
+  bool follows_return = false;  // It is at home, and has such a version that keeps running.
 };
 
 static Judgment make_failure(const std::string& service, std::string message) {
@@ -241,7 +242,8 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
                        .role = role,
                        .judgment = with_deadlines(to_judgment(history_, service, verdict), name),
                        .at_home = at_home,
-                       .may_return = has_data && !had_failed && !verdict.containers.empty()});
+                       .may_return = has_data && !had_failed && !verdict.containers.empty(),
+                       .follows_return = replaced && !is_one_time_at_home(*newer, *replaced)});
   }
 }
 
@@ -438,6 +440,11 @@ Decision DeploymentJudge::decide_going_back(const std::vector<Member>& members) 
     if (may_return && !member.at_home) decision.returning.push_back(member.name);
     if (may_return || !failed) failed = &member;
   }
+  // A failed rollback leaves the release that worked, and no mixture.
+  for (const Member& member : members)
+    if (!deployment_.undo && !decision.returning_at_home.empty() && member.follows_return &&
+        std::ranges::count(decision.returning_at_home, member.at_home->name) == 0)
+      decision.returning_at_home.push_back(member.at_home->name);
   const HomeRun* restoration = deployment_.home.find_run(HomeAction::kRestore);
   const std::string error = restoration ? restoration->error : "";
   if (!failed && (is_open || error.empty())) return is_open ? Decision{DeploymentResult::kOpen} : decision;
