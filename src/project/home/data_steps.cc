@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "project/model/clients.h"
 #include "project/model/requests.h"
 #include "project/state/storage.h"
 #include "sys/tls/sha256_digest.h"
@@ -159,9 +160,25 @@ Result<> DataSteps::stop(const std::vector<std::string>& services) const {
   return machine_.engine.stop(make_lifecycle(store_.project(), release_), containers);
 }
 
+// A copy of a paused server lacks what that has only in memory, so the undo would lose it. With another
+// client, the undo returns no data, and the server keeps running.
+Result<std::vector<std::string>> DataSteps::list_saving_databases(const DataSet& set) const {
+  TRY(const std::vector<Container> containers, machine_.engine.list_containers(store_.project()));
+  std::vector<std::string> services;
+  for (const Container& container : containers) {
+    if (!container.is_active()) continue;
+    if (has_name(set.others, container.service)) return std::vector<std::string>();
+    if (has_name(set.databases, container.service) && is_memory_database_image(container.image))
+      services.push_back(container.service);
+  }
+  return services;
+}
+
 Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
   for (DataSet set : due) {
     TRYV(stop(set.upgraded));
+    TRY(const std::vector<std::string> saving, list_saving_databases(set));
+    TRYV(stop(saving));
     TRY(const auto writers, list_data_users(machine_, store_.project(), set, Use::kWrites));
     TRY(const std::vector<Container> containers, machine_.engine.list_containers(store_.project()));
     std::vector<std::string> ids;
@@ -178,6 +195,7 @@ Result<> DataSteps::finish_checkpoints(const DataSets& due) const {
       set.time = machine_.now().time_since_epoch().count();
       return copy(set, "while the services are stopped");
     }));
+    if (!saving.empty()) TRYV(machine_.engine.start(make_lifecycle(store_.project(), release_), saving));
     TRY(const std::vector<Container> resumed, machine_.engine.list_containers(store_.project()));
     for (const Container& container : resumed)
       set.must_stay |= container.is_active() &&

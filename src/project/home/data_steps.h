@@ -34,6 +34,7 @@ class DataSteps {
   std::string make_id(const DataSet& set) const;
   Result<std::string> make_directory(const std::string& id, size_t index, const DataCopy& copy) const;
   Result<> add_checkpoint(DataSet& set) const;
+  Result<std::vector<std::string>> list_saving_databases(const DataSet& set) const;
   Result<> rename_data() const;
   Result<> copy(const DataSet& set, const std::string& note) const;
   Result<> store(const DataSet& set, const std::string& replaced_id = "") const;

@@ -16,12 +16,20 @@ static std::vector<std::string> split_words(std::string text) {
   return split(lower(text), ' ');
 }
 
-bool is_database_image(const std::string& reference) {
-  static constexpr auto kServers = std::to_array<std::string_view>(
-      {"postgres", "postgresql", "postgis", "pgvector", "pgvecto-rs", "timescaledb", "mysql", "mariadb",
-       "redis", "valkey", "keydb", "mongo", "mongodb", "couchdb", "clickhouse-server", "influxdb"});
+static bool is_image_of(std::initializer_list<std::string_view> programs, const std::string& reference) {
   const std::string name = split(reference, '@').front();
-  return std::ranges::count(kServers, split(name.substr(name.rfind('/') + 1), ':').front()) > 0;
+  return std::ranges::count(programs, split(name.substr(name.rfind('/') + 1), ':').front()) > 0;
+}
+
+bool is_memory_database_image(const std::string& reference) {
+  return is_image_of({"redis", "valkey", "keydb"}, reference);
+}
+
+bool is_database_image(const std::string& reference) {
+  return is_memory_database_image(reference) ||
+         is_image_of({"postgres", "postgresql", "postgis", "pgvector", "pgvecto-rs", "timescaledb", "mysql",
+                      "mariadb", "mongo", "mongodb", "couchdb", "clickhouse-server", "influxdb"},
+                     reference);
 }
 
 std::map<std::string, std::set<std::string>> find_named_services(const Release& release) {
@@ -51,6 +59,13 @@ std::map<std::string, std::set<std::string>> find_named_services(const Release& 
       for (auto [host, end] = hosts.equal_range(word); host != end; ++host) others.insert(host->second);
     others.erase(name);
   }
+  for (auto& [name, others] : named)
+    for (const std::string& other : std::set(others))
+      if (is_image_of({"pgbouncer", "pgpool", "pgcat", "proxysql", "maxscale"},
+                      string_at(requests.at(other), {"Image"}))) {
+        others.merge(std::set(named.at(other)));
+        others.erase(name);
+      }
   return named;
 }
 

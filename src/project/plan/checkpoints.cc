@@ -19,6 +19,7 @@ struct Service {
   enum class Change { kNone, kUpgraded, kNew };
   Change change = Change::kNone;
   const Container* run = nullptr;
+  const Container* predecessor = nullptr;  // of a new one: the same service under its earlier name
   Json request = {};
   std::map<std::string, std::string> mounts = {};  // the keys of the writable ones, by target
 };
@@ -75,16 +76,29 @@ class CheckpointPlanner {
     return services_.at(name).change != Service::Change::kNone;
   }
 
+  // Returns the last run of a removed service with one of the request's writable mounts, or null.
+  const Container* find_predecessor(const Json& request) const {
+    for (const std::string& name : input_.goal.obsolete)
+      if (const Container* run = input_.home.find_last_run(name))
+        for (const auto& [target, mount] : list_mounts(request))
+          if (mount.is_writable && run->sources.contains(target) && run->sources.at(target) == mount)
+            return run;
+    return nullptr;
+  }
+
   void add_service(const ResolvedService& resolved) {
     if (resolved.replicas == 0) return;
     Service& service = services_[resolved.name];
     service.run = input_.home.is_elsewhere ? nullptr : input_.home.find_last_run(resolved.name);
+    service.request = parse_request(resolved.request);
+    if (!service.run) service.predecessor = find_predecessor(service.request);
     if (!service.run)
-      service.change = Service::Change::kNew;
+      service.change = service.predecessor && service.predecessor->image_id != resolved.image_id
+                           ? Service::Change::kUpgraded
+                           : Service::Change::kNew;
     else if (images_.at(resolved.name) != resolved.image_id)
       service.change = Service::Change::kUpgraded;
     has_unknown_image_ |= resolved.image_id.empty();
-    service.request = parse_request(resolved.request);
   }
 
   Result<> add_mounts(Service& service) {
@@ -262,6 +276,25 @@ class CheckpointPlanner {
     return databases;
   }
 
+  // A service may have the database's address in a file of its own. One that names an upgraded service, or
+  // that such a one names, is a proxy or a helper of that.
+  bool may_use_unseen(const std::string& name, const Names& databases, const Names& upgraded) const {
+    const Json& request = services_.at(name).request;
+    const auto is_related = [&](const std::string& other) {
+      return named_.at(name).contains(other) || named_.at(other).contains(name);
+    };
+    const auto is_beside = [&](const std::string& database) {
+      return std::ranges::any_of(
+          object_at(request, {"NetworkingConfig", "EndpointsConfig"}), [&](const auto& network) {
+            return find_at(services_.at(database).request,
+                           {"NetworkingConfig", "EndpointsConfig", network.key()}) != nullptr;
+          });
+    };
+    if (is_changed(name) || databases.contains(name) || is_database_image(string_at(request, {"Image"})))
+      return false;
+    return std::ranges::none_of(upgraded, is_related) && std::ranges::any_of(databases, is_beside);
+  }
+
   Result<> add_checkpoint(const std::vector<Unit*>& group) {
     TRY(const Names databases, find_databases(group));
     DataSet set{.databases = {databases.begin(), databases.end()}};
@@ -284,6 +317,11 @@ class CheckpointPlanner {
           others.insert(name);
       }
     }
+    for (const auto& [name, service] : services_)
+      if (may_use_unseen(name, databases, upgraded)) others.insert(name);
+    for (const std::string& name : upgraded)
+      if (const Container* earlier = services_.at(name).predecessor)
+        set.images[earlier->service] = earlier->image_id;
     set.upgraded.assign(upgraded.begin(), upgraded.end());
     set.others.assign(others.begin(), others.end());
     set.was_working = has_working_clients(set, input_.home, machine_.now());

@@ -149,8 +149,15 @@ DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Im
     return set.state == State::kCheckpoint && set.overlaps(planned) &&
            std::ranges::none_of(set.upgraded, is_undone);
   };
+  const auto returns_to = [&planned](const DataSet& set) {
+    return std::ranges::any_of(planned.upgraded, [&](const std::string& name) {
+      return set.images.contains(name) && set.images.at(name) == planned.newer_images.at(name);
+    });
+  };
   const auto precedes_failure = [&](const DataSet& set) {
     if (set.state != State::kCheckpoint) return set.state == State::kBeforeFailure;
+    // The next upgrade may be a person's answer to a release that has passed, and then failed.
+    if (!planned.was_working || returns_to(set)) return true;
     return !has_succeeded(set) && !(planned.was_working && planned.images == set.images);
   };
   DataSets replaceable;

@@ -2,8 +2,8 @@
 
 import os
 
-from projects.fixture import runs, service
-from projects.upgrades import POSTGRES, UpgradeCase, application, postgres
+from projects.fixture import QUICK, containers, runs, service
+from projects.upgrades import HEALTH_CHECK, POSTGRES, UpgradeCase, application, postgres
 
 SQLITE = {"SQL": "sqlite3 /data/app.db"}
 
@@ -24,7 +24,9 @@ class CheckpointTest(UpgradeCase):
         self.build("app:2", 2, "crash")
         self.describe("app:2")
         self.assertIn("shop_data", shop.deploy("--dry-run").check().out)
-        self.assertIn("has returned to its checkpoint", shop.deploy().check(2).err)
+        report = shop.deploy().check(2).err
+        self.assertIn("has returned to its checkpoint", report)
+        self.assertNotIn("keep their current data", report)
         self.assertEqual(self.served(), ("app:1", ["1"]))
 
         self.add(2)
@@ -70,6 +72,42 @@ class CheckpointTest(UpgradeCase):
         self.follow_advice(failed).check()
         self.assertEqual(self.served(), ("app:1", ["1"]))
 
+    def test_a_reverted_tag_keeps_the_checkpoint_of_its_version(self):
+        shop = self.start()
+        self.build("app:2", 2)
+        for image, code in (("app:2", 0), ("app:1", 2)):
+            self.describe(image)
+            shop.deploy().check(code)
+        self.panal("stack", "rollback", "--data", "--yes", "shop", "1").check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+    def test_a_failed_rollback_leaves_no_mixture(self):
+        shop = self.start(worker=application("app:1", "worker"))
+        self.build("app:2", 2)
+        self.describe("app:2", worker=application("app:2", "worker"))
+        shop.deploy().check()
+        self.assertFails(self.panal("stack", "rollback", "shop"), "returned to the newer one")
+        self.assertEqual({found["Config"]["Image"] for found in containers(self.manager).values()}, {"app:2"})
+
+    def test_a_renamed_service_gets_its_data_back(self):
+        shop = self.start()
+        self.build("app:2", 2, "crash")
+        shop.describe(server=application("app:2", environment=SQLITE, volumes=["./data:/data"], healthcheck=HEALTH_CHECK))
+        shop.deploy().check(2)
+        self.wait_until_ready("shop-web-1")
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+    def test_an_unhealthy_version_keeps_what_it_has_accepted(self):
+        shop = self.start()
+        self.build("app:2", 2, "unhealthy")
+        # Its health check connects to it, which the daemon cannot tell from a request.
+        check = {**HEALTH_CHECK, "test": ["CMD", "wget", "-qO-", "127.0.0.1/ready"]}
+        shop.describe(web=application("app:2", environment=SQLITE, volumes=["./data:/data"], healthcheck=check))
+        failed = shop.deploy("--timeout", "10s")
+        self.assertFails(failed, "the data of web has stayed")
+        self.follow_advice(failed).check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
     def test_a_waived_checkpoint_copies_nothing(self):
         shop = self.start()
         self.build("app:2", 2)
@@ -104,7 +142,27 @@ class CheckpointTest(UpgradeCase):
 
 
 class SharedDatabaseTest(UpgradeCase):
-    images = ("alpine", "sql-clients", "postgres")
+    images = ("alpine", "sql-clients", "postgres", "redis")
+
+    def upgrade_beside_redis(self, **others):
+        """Returns the result of an upgrade that crashes, once Redis has a key that it has not saved."""
+        self.build("app:1", 1)
+        self.build("app:2", 2, "crash")
+        shop = self.copy()
+        cache = {"image": "redis:7-alpine", "deploy": QUICK}
+        shop.describe(web=application(environment={"REDIS": "cache"}, ports=["80"]), cache=cache, **others)
+        shop.deploy().check()
+        self.wait_until_ready("shop-web-1")
+        self.manager.exec("shop-cache-1", "redis-cli", "set", "job", "queued").check()
+        shop.describe(web=application("app:2", environment={"REDIS": "cache"}, ports=["80"]), cache=cache, **others)
+        return shop.deploy()
+
+    def test_a_checkpoint_has_what_redis_had_only_in_memory(self):
+        self.upgrade_beside_redis().check(2)
+        self.assertEqual(self.manager.exec("shop-cache-1", "redis-cli", "mget", "job", "version").out.split(), ["queued", "1"])
+
+    def test_an_unrelated_neighbor_of_the_database_may_be_its_client(self):
+        self.assertFails(self.upgrade_beside_redis(blog=service()), "the data of web has stayed")
 
     def test_the_other_application_loses_no_write(self):
         self.build("app:1", 1)

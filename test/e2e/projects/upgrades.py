@@ -69,7 +69,7 @@ class UpgradeCase(ProjectCase):
 
     def served(self, name="shop-web-1"):
         """Returns the image that serves, and its rows."""
-        self.manager.exec(name, "wget", "-qO-", "127.0.0.1/ready").check()
+        self.wait_until_ready(name)
         return self.manager.inspect(name)["Config"]["Image"], self.manager.exec(name, "sh", "/app", "rows").check().out.split()
 
     def list_kinds(self):
@@ -78,5 +78,7 @@ class UpgradeCase(ProjectCase):
 
     def follow_advice(self, result):
         """Runs the command that the result names."""
-        command = (result.out + result.err).split('run "panal stack rollback --data ')[1].split('"')[0]
+        advice = 'run "panal stack rollback --data '
+        self.assertIn(advice, result.err)
+        command = result.err.split(advice)[1].split('"')[0]
         return self.panal("stack", "rollback", "--yes", "--data", *command.split())
