@@ -9,10 +9,10 @@ panal_library(sim_host "${sim_host_sources}" panal_engine)
 target_include_directories(panal_sim_host PRIVATE ${CMAKE_SOURCE_DIR}/test)
 set_target_properties(panal_sim_host PROPERTIES EXCLUDE_FROM_ALL ON)
 
-# One program holds all unit tests.
+# One program holds all unit tests. The mover needs the project code, which the daemon must not link through panal_unit_tested.
 file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 file(GLOB_RECURSE integration_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/test/unit/*_test.cc)
-add_executable(unit EXCLUDE_FROM_ALL test/unit_main.cc test/sim/disk.cc ${unit_sources} ${integration_sources})
+add_executable(unit EXCLUDE_FROM_ALL test/unit_main.cc test/sim/disk.cc src/cli/home/local_mover.cc ${unit_sources} ${integration_sources})
 panal_precompile(unit base/json.h base/task.h base/text.h io/loop.h model/cluster_state.h)
 target_compile_options(unit PRIVATE --include=${CMAKE_SOURCE_DIR}/test/unit_prologue.h)
 panal_batches(unit "${unit_sources};${integration_sources}")

@@ -6,6 +6,7 @@
 #include "cli/compose/operations/containers.h"
 #include "cli/format/values.h"
 #include "cli/home/client_engine.h"
+#include "cli/home/local_mover.h"
 #include "cli/home/operations.h"
 #include "cli/service/failure_report.h"
 #include "compose/load/discovery.h"
@@ -13,7 +14,6 @@
 #include "project/home/order.h"
 #include "project/home/prepare.h"
 #include "project/machine/local_disk.h"
-#include "project/machine/local_mover.h"
 #include "project/state/data_sets.h"
 
 namespace panal::home {
@@ -138,7 +138,7 @@ int run_home_agent(const std::string& bin_dir, std::span<const std::string> argu
     TRY(client::Address address, client::resolve_address(config, connection));
     const compose::Context ctx{client::Client(std::move(address), {}, ""), config, bin_dir, connection};
     const std::unique_ptr<project::Engine> engine = make_client_engine(ctx);
-    const std::unique_ptr<project::DataMover> mover = project::make_local_mover(bin_dir, arguments[1]);
+    const std::unique_ptr<project::DataMover> mover = make_local_mover(bin_dir, arguments[1]);
     const project::Machine machine{project::local_disk(), *engine,      *mover,
                                    cli::wall_time_now,    arguments[1], project::read_host_name()};
     if (arguments[2] == "prepare") return respond_to_preparation(machine);

@@ -14,7 +14,8 @@ namespace panal::project {
 
 using State = DataSet::State;
 
-// A live pass is repeated while it takes longer than this, because the last one takes about as long.
+// A live pass is repeated while it takes longer than this, and half as long as the one before,
+// because the last one takes about as long.
 static constexpr Duration kShortPass = 250ms, kReportInterval = 2s;
 static constexpr int kMaxLivePasses = 3;
 // A pause may last a minute, and as long as the slowest disk needs for all of the data.
@@ -142,11 +143,12 @@ Result<> DataSteps::begin_checkpoints(DataSets& due) const {
   }));
   for (const DataSet& set : due) {
     std::string note = "while the services run";
+    Duration previous = Duration::max();
     for (int pass = 1; pass <= kMaxLivePasses; ++pass) {
       const WallTime start = machine_.now();
       TRYV(copy(set, note));
       const Duration time = machine_.now() - start;
-      if (time < kShortPass) break;
+      if (time < kShortPass || time > std::exchange(previous, time) / 2) break;
       note = fmt::format("before a stop of {} {} s", pass == 1 ? "at most" : "about", time / 1s + 1);
     }
   }

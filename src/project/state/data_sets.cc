@@ -132,7 +132,9 @@ bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now
       continue;
     }
     for (const Container& container : home.containers.at(name)) {
-      if (may_be_failing(container, now) || (is_needed && is_stopped(container))) return false;
+      const bool is_database = std::ranges::count(set.databases, name) > 0;
+      const bool is_missed = is_database ? !container.is_active() : is_needed && is_stopped(container);
+      if (is_missed || may_be_failing(container, now)) return false;
       runs |= container.is_running();
     }
   }

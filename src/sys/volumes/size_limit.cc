@@ -4,8 +4,8 @@
 
 #include <cerrno>
 
-#include "filetree/quota_project.h"
 #include "sys/disk/directory_quota.h"
+#include "sys/disk/quota_project.h"
 #include "sys/volumes/snapshot_store.h"
 #include "sys/volumes/volume_files.h"
 

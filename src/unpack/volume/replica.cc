@@ -6,8 +6,8 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "filetree/quota_project.h"
 #include "filetree/volume_job.h"
+#include "sys/disk/quota_project.h"
 #include "unpack/volume/chunk_responder.h"
 #include "unpack/volume/journal_player.h"
 #include "unpack/volume/staging_area.h"

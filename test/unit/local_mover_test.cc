@@ -1,4 +1,4 @@
-#include "project/machine/local_mover.h"
+#include "cli/home/local_mover.h"
 
 #include <doctest/doctest.h>
 #include <sys/stat.h>
@@ -13,7 +13,7 @@ struct MovedData {
   MovedData() {
     char name[] = "/tmp/panal-data-XXXXXX";
     root = std::filesystem::canonical(::mkdtemp(name)).string();
-    mover = make_local_mover(/*bin_dir=*/"", at("data-root"));
+    mover = home::make_local_mover(/*bin_dir=*/"", at("data-root"));
   }
   ~MovedData() { (void)remove_tree(root); }
 

@@ -4,9 +4,10 @@
 
 #include "project/machine/mover.h"
 
-namespace panal::project {
+namespace panal::home {
 
 // `bin_dir` has panal-unpack. The data root is the only part of a path that may lead through links.
-std::unique_ptr<DataMover> make_local_mover(const std::string& bin_dir, const std::string& data_root);
+std::unique_ptr<project::DataMover> make_local_mover(const std::string& bin_dir,
+                                                     const std::string& data_root);
 
-}  // namespace panal::project
+}  // namespace panal::home

@@ -1,4 +1,4 @@
-#include "project/machine/local_mover.h"
+#include "cli/home/local_mover.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -12,17 +12,22 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "compose/spec/scalars.h"
-#include "filetree/quota_project.h"
 #include "io/backup_host.h"
 #include "io/shares.h"
 #include "project/machine/local_disk.h"
 #include "sys/backup/linux_tree_mover.h"
 #include "sys/disk/mount_table.h"
+#include "sys/disk/quota_project.h"
 #include "sys/process/spawn.h"
 
-namespace panal::project {
+namespace panal::home {
 
 namespace {
+
+using project::CopyJob;
+using project::DataMover;
+using project::Place;
+using project::resolve_links;
 
 constexpr SpaceReserve kCheckpointReserve{.percent = 5, .max_bytes = 512'000'000};
 // A write sets the ctime before it changes the data, and some file systems store only whole seconds.
@@ -112,7 +117,7 @@ class LocalMover final : public DataMover {
       return mount && is_share_type(mount->second.type);
     };
     Place place{.path = resolve_links("/", clean_absolute_path(path), [&](const std::string& name) {
-                  return is_shared(name) ? "" : local_disk().read_link(name);
+                  return is_shared(name) ? "" : project::local_disk().read_link(name);
                 })};
     place.is_share = is_shared(place.path);
     if (place.is_share) return place;
@@ -173,7 +178,7 @@ class LocalMover final : public DataMover {
 
   Result<> discard(const std::string& directory) override {
     const std::string path = resolve_data_root(directory);
-    if (local_disk().status(path).is_directory()) TRYV(forget_copy(path + kLocalCopyData));
+    if (project::local_disk().status(path).is_directory()) TRYV(forget_copy(path + kLocalCopyData));
     return remove_synced(path);
   }
 
@@ -185,7 +190,7 @@ class LocalMover final : public DataMover {
 
   std::string resolve_data_root(const std::string& path) const {
     if (!is_within(path, data_root_)) return path;
-    const auto read_link = [](const std::string& name) { return local_disk().read_link(name); };
+    const auto read_link = [](const std::string& name) { return project::local_disk().read_link(name); };
     return clean_absolute_path(resolve_links("/", data_root_, read_link) + "/" +
                                path.substr(data_root_.size()));
   }
@@ -196,8 +201,9 @@ class LocalMover final : public DataMover {
 
 }  // namespace
 
-std::unique_ptr<DataMover> make_local_mover(const std::string& bin_dir, const std::string& data_root) {
+std::unique_ptr<project::DataMover> make_local_mover(const std::string& bin_dir,
+                                                     const std::string& data_root) {
   return std::make_unique<LocalMover>(bin_dir, data_root);
 }
 
-}  // namespace panal::project
+}  // namespace panal::home
