@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "model/data_names.h"
+
 namespace panal::lifetime_sim {
 
 // `sim --upgrades` judges those.
 static bool is_in_checkpoint(const std::string& path) {
-  return path.contains(project::kCopiesName) || path.starts_with(kStateDirectory + "/data/");
+  return path.contains(kCheckpointsName) || path.starts_with(kStateDirectory + "/data/");
 }
 
 Facts Facts::observe(World& world, const std::string& project) {
