@@ -334,7 +334,7 @@ class CheckpointPlanner {
     TRY(const DataSets sets, read_data_sets(machine_.disk, input_.store));
     std::map<std::string, std::pair<const Place*, uint64_t>> needs;  // by the top of the file system
     for (DataSet& planned : plan_.checkpoints) {
-      const DataSets replaceable = list_replaceable(sets, planned, recorded_);
+      const DataSets replaceable = list_replaceable(sets, planned, recorded_, input_.home, machine_.now());
       for (const DataSet& set : replaceable) planned.replaced.push_back(set.id);
       for (const DataCopy& copy : planned.copies) {
         uint64_t reused = 0;

@@ -143,7 +143,11 @@ bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now
 
 // An undo marks the checkpoint of its deployment only if it can write, and if a new image has run. So it
 // takes the current release to show that the upgrade after a checkpoint has succeeded.
-DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded) {
+DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded,
+                          const HomeState& home, WallTime now) {
+  const bool is_failing = std::ranges::any_of(planned.upgraded, [&](const std::string& name) {
+    return home.containers.contains(name) && may_be_failing(home.containers.at(name).front(), now);
+  });
   const auto has_succeeded = [&](const DataSet& set) {
     const auto is_undone = [&](const std::string& name) {
       return recorded.contains(name) && set.images.contains(name) && recorded.at(name) == set.images.at(name);
@@ -159,7 +163,7 @@ DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Im
   const auto precedes_failure = [&](const DataSet& set) {
     if (set.state != State::kCheckpoint) return set.state == State::kBeforeFailure;
     // The next upgrade may be a person's answer to a release that has passed, and then failed.
-    if (!planned.was_working || returns_to(set)) return true;
+    if (is_failing || returns_to(set)) return true;
     return !has_succeeded(set) && !(planned.was_working && planned.images == set.images);
   };
   DataSets replaceable;

@@ -65,7 +65,8 @@ Images find_data_images(const HomeState& home, const Images& recorded);
 bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now);
 // Returns the sets whose place a planned checkpoint takes. Until an upgrade succeeds, two of those with the
 // same images stay: the first one before a failure, and the last one on which the clients have worked.
-DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded);
+DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded,
+                          const HomeState& home, WallTime now);
 // The caller holds the store's lock.
 Result<> discard_data_sets(const Machine& machine, const Store& store,
                            const std::function<bool(const DataSet&)>& is_selected);
