@@ -12,7 +12,7 @@ class CheckpointTest(UpgradeCase):
     def start(self, sections=None, volume="./data:/data", **others):
         self.build("app:1", 1)
         shop = self.copy()
-        self.describe = lambda image, **more: shop.describe(sections, web=application(image, environment=SQLITE, volumes=[volume], ports=["8080:80"]),
+        self.describe = lambda image, **more: shop.describe(sections, web=application(image, environment=SQLITE, volumes=[volume], healthcheck=HEALTH_CHECK),
                                                             **{**others, **more})
         self.describe("app:1")
         shop.deploy().check()
@@ -94,7 +94,6 @@ class CheckpointTest(UpgradeCase):
         self.build("app:2", 2, "crash")
         shop.describe(server=application("app:2", environment=SQLITE, volumes=["./data:/data"], healthcheck=HEALTH_CHECK))
         shop.deploy().check(2)
-        self.wait_until_ready("shop-web-1")
         self.assertEqual(self.served(), ("app:1", ["1"]))
 
     def test_an_unhealthy_version_keeps_what_it_has_accepted(self):
@@ -150,11 +149,10 @@ class SharedDatabaseTest(UpgradeCase):
         self.build("app:2", 2, "crash")
         shop = self.copy()
         cache = {"image": "redis:7-alpine", "deploy": QUICK}
-        shop.describe(web=application(environment={"REDIS": "cache"}, ports=["80"]), cache=cache, **others)
+        shop.describe(web=application(environment={"REDIS": "cache"}, healthcheck=HEALTH_CHECK), cache=cache, **others)
         shop.deploy().check()
-        self.wait_until_ready("shop-web-1")
         self.manager.exec("shop-cache-1", "redis-cli", "set", "job", "queued").check()
-        shop.describe(web=application("app:2", environment={"REDIS": "cache"}, ports=["80"]), cache=cache, **others)
+        shop.describe(web=application("app:2", environment={"REDIS": "cache"}, healthcheck=HEALTH_CHECK), cache=cache, **others)
         return shop.deploy()
 
     def test_a_checkpoint_has_what_redis_had_only_in_memory(self):
@@ -173,11 +171,10 @@ class SharedDatabaseTest(UpgradeCase):
                  f"for i in $$(seq 99999); do {POSTGRES} \"insert into visits values ($$i)\" && echo $$i; sleep 0.05; done"
         blog = {**service(writes), "image": "sql-clients", "depends_on": ["db"]}
         for image in ("app:1", "app:2"):
-            shop.describe(web=application(image, environment={"SQL": POSTGRES}, ports=["8080:80"]), blog=blog, db=postgres("./db"))
+            shop.describe(web=application(image, environment={"SQL": POSTGRES}, healthcheck=HEALTH_CHECK), blog=blog, db=postgres("./db"))
             result = shop.deploy()
             if image == "app:1":
                 result.check()
-                self.wait_until_ready("shop-web-1")
                 self.add(1)
         self.assertFails(result, "the data of web has stayed")
         promised = set(self.docker("logs", "shop-blog-1").out.split())
@@ -186,5 +183,4 @@ class SharedDatabaseTest(UpgradeCase):
 
         # A retry keeps the checkpoint from before the migration.
         self.follow_advice(shop.deploy()).check()
-        self.wait_until_ready("shop-web-1")
         self.assertEqual(self.served(), ("app:1", ["1"]))
