@@ -48,7 +48,7 @@ class LayoutTest(UpgradeCase):
     deadline, long = 400, True
 
     def upgrade(self, name, check):
-        """Returns the exit code, once the first version serves its row again."""
+        """Returns the exit code and whether the data has returned by itself, once the first version serves its row again."""
         project = self.copy(1, "/home/user/" + name)
         volumes = {"volumes": {"cache": {}, "data": {}, "db": {}, "media": {}}}
         services, library = make_layouts("app:1", "app:1", check)[name]
@@ -63,22 +63,23 @@ class LayoutTest(UpgradeCase):
 
         project.write("compose.yaml", compose_file(volumes, **make_layouts("app:2", "app:good", check)[name][0]))
         result = project.deploy()
-        self.assertIn("has returned to its checkpoint", result.err, name)
-        self.wait_until_ready(name + "-web-1")
+        is_automatic = "has returned to its checkpoint" in result.err
+        if not is_automatic:
+            self.follow_advice(result).check()
         self.assertEqual(self.served(name + "-web-1"), ("app:1", ["1"]), name)
         if library:
             self.assertEqual(os.stat(project.path(library + "/film")).st_ino, inode, name)
         self.panal("stack", "rm", name).check()
-        return result.code
+        return result.code, is_automatic
 
-    def check_all(self, fault, check):
+    def check_all(self, fault, check, manual=()):
         for tag, version, its_fault in (("app:1", 1, ""), ("app:2", 2, fault), ("app:good", 2, "")):
             self.build(tag, version, its_fault)
         names = list(make_layouts("", "", check))
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             codes = dict(zip(names, pool.map(lambda name: self.upgrade(name, check), names), strict=True))
         # The machine learning of Immich shares no data with its server, and works, so it stays upgraded.
-        self.assertEqual(codes, {**dict.fromkeys(names, 2), "immich": 1})
+        self.assertEqual(codes, {**dict.fromkeys(names, (2, True)), "immich": (1, True), **dict.fromkeys(manual, (1, False))})
 
     def test_a_crash(self):
         self.check_all("crash", {})
@@ -87,4 +88,5 @@ class LayoutTest(UpgradeCase):
         self.check_all("hang", {})
 
     def test_a_failing_health_check(self):
-        self.check_all("unhealthy", {"healthcheck": {**HEALTH_CHECK, "start_period": "20s"}})
+        # With the host's network, the daemon cannot tell that nobody has connected to the listener.
+        self.check_all("unhealthy", {"healthcheck": {**HEALTH_CHECK, "start_period": "20s"}}, manual=["home-assistant"])
