@@ -13,7 +13,10 @@ void Faults::step() {
   checker_.read_transfers();
   if (random_.chance(0.3)) programs_.tick();
   awaits_pause_ &= !is_pausing();
-  if (!awaits_pause_ && steps_left_ >= 0 && steps_left_-- == 0) strike();
+  if (!awaits_pause_ && steps_left_ >= 0) {
+    --steps_left_;
+    if (steps_left_ < 0) strike();
+  }
 }
 
 bool Faults::is_pausing() const {

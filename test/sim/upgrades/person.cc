@@ -221,6 +221,7 @@ void Person::recover() {
 
 Outcome Person::roll_back(const HomeRelease& target, bool returns_data) {
   std::vector<std::string> images;
+  images.reserve(target.services.size());
   for (const HomeService& service : target.services) images.push_back(service.image);
   world_.note(fmt::format("roll back{} to {}", returns_data ? " with data" : "", images));
   const bool was_current = runs_current_release();
