@@ -117,14 +117,20 @@ class HomeObserver {
     return FirstStart(history_, deployment_, response_, container, now_);
   }
 
+  // A predecessor that was down cannot show that the service is a server, but a published port does.
+  bool must_listen(const ContainerFacts& facts) const {
+    const PriorService& prior = find_prior_service(progress_, facts.service);
+    const bool publishes = !facts.published_ports.empty() && !facts.publishes_other_protocols;
+    return !prior.ports.empty() || (prior.condition == PriorCondition::kDown && publishes);
+  }
+
   // Without a health check, only a listener shows that a server's new image has finished its migration.
   Evidence::Stage await_listener(const HomeContainer& container, Evidence::Stage stage,
                                  Evidence& seen) const {
     const std::optional<FirstStart> first_start = find_first_start(container);
     const bool is_closed = container.facts.listeners->reachable.empty() && !container.has_health_check;
-    if (!first_start || !is_closed || find_prior_service(progress_, container.facts.service).ports.empty())
-      return stage;
-    const std::string cause = "its container listens on no port, whereas the previous one did";
+    if (!first_start || !is_closed || !must_listen(container.facts)) return stage;
+    const std::string cause = "its container listens on no port";
     return first_start->is_in_time() && !first_start->hangs()
                ? note(seen.wait, cause + kMayBeMigrating)
                : note(seen.fault, cause + ": if that is intended, give it a health check");
@@ -187,9 +193,8 @@ class HomeObserver {
     seen.is_running = true;
     if (facts.status != kRunning) return note(seen.wait, "waiting for its health check");
     const Stage stage = is_young ? Stage::kStarted : Stage::kServing;
-    const bool has_listened = !find_prior_service(progress_, service.name).ports.empty();
     const bool awaits_look = !facts.listeners && Duration(container.uptime) < kFirstLookTimeout;
-    if (has_listened && awaits_look && find_first_start(container))
+    if (must_listen(facts) && awaits_look && find_first_start(container))
       return note(seen.wait, "checking its ports");
     return facts.listeners && !service.must_complete ? read_ports(container, stage, seen) : stage;
   }

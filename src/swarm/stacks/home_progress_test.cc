@@ -294,6 +294,14 @@ TEST_CASE("home progress: the revision of an undo lacks the containers that stay
   CHECK(home.observe().verdicts.at("web").containers.empty());
 }
 
+TEST_CASE("home progress: the retry of an upgrade must listen on its published port") {
+  UpgradedHome home;
+  (*home.deployment.home.prior)["web"] = {PriorService::Condition::kDown};
+  home.close_port();
+  home.set_idle(5s);
+  CHECK(home.state() == HomeState::kStarting);
+}
+
 TEST_CASE("home progress: writes excuse only the first start of a new image") {
   UpgradedHome home;
   home.set_idle(0s);

@@ -232,7 +232,9 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
     const Member::Role role = changed.contains(service) || prior == Condition::kFinished ? kChanged
                               : prior == Condition::kDown && !is_rollback                ? kAlreadyDown
                                                                                          : kUnchanged;
-    const HomeService* replaced = newer && changed.contains(service) ? newer->release.find(service) : nullptr;
+    // A rollback may also break an unchanged service, by returning its data.
+    const bool is_affected = changed.contains(service) || (is_rollback && prior == Condition::kRunning);
+    const HomeService* replaced = newer && is_affected ? newer->release.find(service) : nullptr;
     const bool had_failed =
         deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
     // The home has decided about the services of a checkpoint.

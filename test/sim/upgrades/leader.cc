@@ -54,11 +54,14 @@ void PatientLeader::roll_back(Outcome& outcome) {
   Leader::roll_back(outcome);
   for (const std::string& name : list_down(target)) {
     const HomeService* replaced = newer.find(name);
-    const bool has_changed = replaced && replaced->fingerprint != target.find(name)->fingerprint;
-    if (has_changed && has_data(*replaced) && std::ranges::count(were_down, name) == 0)
+    if (replaced && has_data(*replaced) && std::ranges::count(were_down, name) == 0)
       outcome.returned.push_back(name);
   }
-  if (outcome.returned.empty()) return;
+  if (outcome.returned.empty() || newer.services == target.services) return;
+  for (const HomeService& service : newer.services)
+    if (target.find(service.name) && !service.must_complete &&
+        std::ranges::count(outcome.returned, service.name) == 0)
+      outcome.returned.push_back(service.name);
   const Result<> result =
       order(HomeAction::kReturn, newer, outcome.returned, {}, lifetime_sim::list_services(target));
   outcome.ending = result ? Ending::kReturned : Ending::kFailed;
