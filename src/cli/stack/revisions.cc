@@ -169,10 +169,24 @@ static Result<std::optional<project::Preparation>> agree_on_rollback(
   }
 }
 
+// After an undo or a failed rollback, the current revision is the one whose data has yet to return.
+static Result<std::string> choose_revision(Session& session) {
+  const std::vector<std::string>& words = session.args.positional;
+  if (words.size() > 1 || !session.args.get_bool("data")) return words.size() > 1 ? words[1] : "";
+  const client::StackApi api(session.client, words[0]);
+  TRY(const auto deployments, api.deployments());
+  if (!deployments || deployments->empty() || deployments->back().result != DeploymentResult::kFailed)
+    return "";
+  TRY(const client::StackHistoryInfo history, api.history());
+  const bool has_gone_back =
+      !history.revisions.empty() && history.revisions.back().cause == name_of(RevisionCause::kRollback);
+  return has_gone_back ? std::to_string(history.revisions.back().restored) : "";
+}
+
 Result<int> roll_back_stack(Session& session) {
   const Args& args = session.args;
   const std::string& stack = args.positional[0];
-  const std::string revision = args.positional.size() > 1 ? args.positional[1] : "";
+  TRY(const std::string revision, choose_revision(session));
   TRY(compose::DeployOptions options, stack_wait_options(args));
   const auto info = client::ProjectApi(session.client, stack).inspect();
   std::optional<project::Preparation> at_home;

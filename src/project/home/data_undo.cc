@@ -86,6 +86,9 @@ class DataUndo {
       TRY(const Conduct conduct, machine_.engine.observe(container->id));
       if (conduct.longest_service > 0s && conduct.longest_service >= monitor) return true;
       has_running |= container->is_running();
+      // After a cancellation, a server may still be migrating.
+      is_all_up &= !order_.failed_service.empty() ||
+                   object_at(container->inspected, {"Config", "ExposedPorts"}).empty();
       is_all_up &= !container->is_running() || machine_.now() - container->started >= monitor;
     }
     return is_all_up && has_running;

@@ -202,6 +202,9 @@ class CheckpointPlanner {
     if (unit.is_wanted == false) return std::string("the label ") + kCheckpointLabel + " excludes it";
     if (unit.survey.is_large && unit.is_wanted != true)
       return fmt::format("it is too large, unless the label {} names it", kCheckpointLabel);
+    // Programs on the host fill such a directory, and an undo would take their files away.
+    const bool is_inbox = unit.source.starts_with('/') && !unit.survey.has_files && !has_database(unit);
+    if (is_inbox && unit.is_wanted != true) return "it is empty";
     if (unit.place.top == unit.place.path && !machine_.disk.status(unit.place.path).is_directory())
       return "it is a mount point";
     TRY(const std::vector<Container> writers, machine_.engine.find("panal.writes", {unit.place.path}));

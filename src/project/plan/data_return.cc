@@ -151,6 +151,16 @@ Result<> plan_data_return(const PlanInput& input, Plan& plan) {
     plan.consequences.push_back({ConsequenceKind::kChangesData, id, describe_return(input, *set)});
     plan.returning.push_back(*set);
   }
+  for (const ResolvedService& service : input.goal.release.services) {
+    const Container* run = input.home.find_last_run(service.name);
+    const auto has_it = [&service](const DataSet& set) { return set.images.contains(service.name); };
+    const auto is_writable = [](const auto& entry) { return entry.second.is_writable; };
+    if (!run || run->image_id == service.image_id || std::ranges::any_of(plan.returning, has_it)) continue;
+    if (std::ranges::any_of(run->sources, is_writable))
+      plan.consequences.push_back(
+          {ConsequenceKind::kOther, service.name,
+           "The service " + service.name + " returns without its data, because no checkpoint has that."});
+  }
   return {};
 }
 

@@ -82,6 +82,7 @@ DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vec
       out.mount_points.push_back(relative);
       continue;
     }
+    out.has_files |= !status.is_directory() && !is_placeholder(next);
     if (status.type == FileType::kRegular) out.size_bytes += status.size;
     if (depth <= kDatabaseDepth) {
       out.has_server_database |= is_server_file(next);

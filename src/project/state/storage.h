@@ -15,6 +15,7 @@ constexpr size_t kMaxCopiedEntries = 1'000'000;
 
 struct DataSurvey {
   uint64_t size_bytes = 0;
+  bool has_files = false;
   bool is_large = false;      // It exceeds a limit above.
   bool has_database = false;  // in its first three levels
   bool has_server_database = false;

@@ -88,6 +88,19 @@ class CheckpointTest(UpgradeCase):
         shop.deploy().check()
         self.assertFails(self.panal("stack", "rollback", "shop"), "returned to the newer one")
         self.assertEqual({found["Config"]["Image"] for found in containers(self.manager).values()}, {"app:2"})
+        self.panal("stack", "rollback", "--data", "--yes", "shop").check()
+        self.assertEqual(self.served(), ("app:1", ["1"]))
+
+    def test_what_arrives_in_an_empty_directory_stays(self):
+        self.build("app:1", 1)
+        self.build("app:2", 2, "crash")
+        shop = self.copy()
+        for image, code in (("app:1", 0), ("app:2", 2)):
+            # The second version stands for a scanner that delivers a file during the upgrade.
+            shop.describe(web=application(image, environment={**SQLITE, "MARKER": "/consume/scan" * (image == "app:2")},
+                                          volumes=["./data:/data", "./consume:/consume"], healthcheck=HEALTH_CHECK))
+            shop.deploy().check(code)
+        self.assertEqual((self.served(), shop.read("consume/scan")), (("app:1", []), "2\n"))
 
     def test_a_renamed_service_gets_its_data_back(self):
         shop = self.start()
