@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/path.h"
+#include "project/model/clients.h"
 #include "project/model/requests.h"
 #include "project/plan/data_return.h"
 
@@ -135,11 +136,17 @@ class DataUndo {
     return may_return && !set.must_stay && obstacle.empty() ? Verdict::kDataReturns : Verdict::kDataStays;
   }
 
-  // The services keep their definitions, images and tags, and the files that they mount.
-  Result<> keep_newer(const std::vector<std::string>& services) {
+  // The services keep their definitions, images and tags, and the files that they mount. So do those
+  // that they name, if the undo would remove them or leave them stopped.
+  Result<> keep_newer(std::vector<std::string> services) {
     if (has_name(snapshot_.staying, services.front())) return {};
     TRY(Release newer, read_release(newer_));
     Release& release = snapshot_.release;
+    const auto named = find_named_services(newer);
+    for (size_t next = 0; next < services.size() && named.contains(services[next]); ++next)
+      for (const std::string& other : named.at(services[next]))
+        if ((!release.find(other) || has_name(snapshot_.stopped, other)) && !has_name(services, other))
+          services.push_back(other);
     TRY(Manifest files, store_.read_manifest(release.manifest));
     for (const ResolvedService& service : newer.services) {
       if (!has_name(services, service.name)) continue;

@@ -34,7 +34,8 @@ class OrderRunner {
         outcome_(outcome),
         store_(machine, order.project),
         services_(order.services),
-        data_(machine, store_, order.deployment, goal_.release) {}
+        data_(machine, store_, order.deployment + (order.action == HomeAction::kReturn ? "/return" : ""),
+              goal_.release) {}
 
   Result<> run() {
     TRY(const Fd lock, store_.lock());
@@ -75,7 +76,7 @@ class OrderRunner {
       is_undo_ = snapshot_.deployment == order_.deployment;
     }
     if (is_undo_) return choose_undo();
-    if (order_.action == HomeAction::kReturn) TRYV(take_back_data());
+    if (order_.action == HomeAction::kReturn) TRYV(take_back_rollback());
     if (order_.action == HomeAction::kReturn || !is_first_)
       goal_.file_users = order_.action == HomeAction::kReturn ? services_ : std::vector<std::string>();
     // Only a restore comes without a preparation.
@@ -97,23 +98,25 @@ class OrderRunner {
     return {};
   }
 
-  // A rollback with data that has failed leaves the release that worked, with the data that it had.
-  Result<> take_back_data() {
+  // A rollback with data that has failed leaves the release that worked, with the data that it had. What that
+  // sets aside has another deployment, so a repeated order does not exchange it again.
+  Result<> take_back_rollback() {
+    if (store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment) return {};
+    // The rollback has removed the services that its release lacks.
+    for (const HomeService& service : order_.release.services) {
+      const auto found = home_.containers.find(service.name);
+      const bool is_missing = found == home_.containers.end() || found->second.front().state == "created";
+      if (is_missing && !service.must_complete && !is_listed(services_, service.name))
+        services_.push_back(service.name);
+    }
     TRY(DataSets sets, read_data_sets(machine_.disk, store_));
-    std::erase_if(sets, [this](const DataSet& set) {
-      return set.deployment != order_.deployment || set.state != DataSet::State::kSetAside ||
-             std::ranges::none_of(order_.services,
-                                  [&](const auto& name) { return set.images.contains(name); });
-    });
+    // A leader of 0.22 names only the services that have failed.
     for (const DataSet& set : sets)
       for (const auto& [name, id] : set.images)
-        if (order_.release.find(name) && !is_listed(services_, name)) services_.push_back(name);
-    // An earlier attempt has set aside what the failed rollback left.
+        if (set.deployment.starts_with(order_.deployment + "/") || set.deployment == order_.deployment)
+          if (order_.release.find(name) && !is_listed(services_, name)) services_.push_back(name);
     std::erase_if(sets, [this](const DataSet& set) {
-      return std::ranges::any_of(set.images, [this](const auto& entry) {
-        const HomeService* service = order_.release.find(entry.first);
-        return service && service->image_id != entry.second;
-      });
+      return set.deployment != order_.deployment || set.state != DataSet::State::kSetAside;
     });
     if (sets.empty()) return {};
     TRYV(data_.exchange(sets, home_));
@@ -241,9 +244,13 @@ class OrderRunner {
                            (has_snapshot ? snapshot_.skips_checkpoint : goal_.intent.skips_checkpoint);
     goal_.takes_checkpoints = takes_checkpoints && upgrades && !is_waived;
     TRY(const DataSets sets, read_data_sets(machine_.disk, store_));
-    const bool has_exchanged = !deploys && std::ranges::any_of(sets, [this](const DataSet& set) {
-      return set.deployment == order_.deployment && set.state == DataSet::State::kSetAside;
-    });
+    bool has_exchanged = false;
+    for (const DataSet& set : sets) {
+      if (set.deployment != order_.deployment || set.state != DataSet::State::kSetAside) continue;
+      has_exchanged = true;
+      if (!is_undo_)
+        for (const auto& [name, id] : set.images) outcome_.with_data.push_back(name);
+    }
     if (has_exchanged) goal_.intent.data_sets.clear();
     TRY(plan_, make_plan(machine_, store_, home_, goal_));
     if (deploys && !has_begun) TRYV(take_snapshot());

@@ -29,8 +29,8 @@ static std::pair<int, int64_t> rank(const DataSet* set) {
 }
 
 // A set is needed if its clients change their images, or do not work. If none is, the person wants other data
-// for the release that runs, and only the sets of one deployment return. Such a rollback cannot be taken back
-// by itself, so it avoids data that has never worked.
+// for the release that runs, and only the sets of one deployment return. It avoids data that has never
+// worked.
 static DataSets choose(const DataSets& sets, const HomeState& home, const Release& release, WallTime now) {
   const Images images = find_data_images(home, list_recorded_images(home));
   const auto changes_image = [&](const auto& entry) {
@@ -49,6 +49,7 @@ static DataSets choose(const DataSets& sets, const HomeState& home, const Releas
     else if (set.was_working || (may_help && set.deployment == home.ledger.deployment))
       optional.push_back(&set);
   }
+  if (std::ranges::any_of(images, changes_image)) optional.clear();
   std::vector<const DataSet*>& candidates = needed.empty() ? optional : needed;
   // The project has gone on with other data since it set this aside.
   std::erase_if(candidates, [all = candidates](const DataSet* set) {

@@ -220,6 +220,10 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
   using Condition = PriorService::Condition;
   const RecordedHome *current = history_.current_home(), *newer = find_newer_home(history_, deployment_);
   if (!plan_.home || !current) return;
+  // A rollback to the current revision may have replaced only the data.
+  const HomeRun* run = deployment_.home.find_run(HomeAction::kRestore);
+  const bool has_exchanged = !deployment_.undo && run && !run->data.with_data.empty();
+  const RecordedHome* before = newer || !has_exchanged ? newer : current;
   const std::set<std::string> changed = find_changes_at_home(
       history_, newer ? newer->last_revision : deployment_.base_revision, history_.latest());
   // A rollback starts or recreates the containers that are down, so it must show that they work.
@@ -234,18 +238,19 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
                                                                                          : kUnchanged;
     // A rollback may also break an unchanged service, by returning its data.
     const bool is_affected = changed.contains(service) || (is_rollback && prior == Condition::kRunning);
-    const HomeService* replaced = newer && is_affected ? newer->release.find(service) : nullptr;
+    const HomeService* replaced = before && is_affected ? before->release.find(service) : nullptr;
     const bool had_failed =
         deployment_.undo ? deployment_.failure.service == name : prior == Condition::kDown;
     // The home has decided about the services of a checkpoint.
-    const bool has_data = replaced && (replaced->has_writable_mount || !replaced->uses.empty()) &&
-                          !has_checkpoint(deployment_.home, service);
+    const bool is_decided = deployment_.undo && has_checkpoint(deployment_.home, service);
+    const bool has_data =
+        replaced && (replaced->has_writable_mount || !replaced->uses.empty()) && !is_decided;
     members.push_back({.name = name,
                        .role = role,
                        .judgment = with_deadlines(to_judgment(history_, service, verdict), name),
                        .at_home = at_home,
                        .may_return = has_data && !had_failed && !verdict.containers.empty(),
-                       .follows_return = replaced && !is_one_time_at_home(*newer, *replaced)});
+                       .follows_return = replaced && !is_one_time_at_home(*before, *replaced)});
   }
 }
 

@@ -84,10 +84,11 @@ class CheckpointTest(UpgradeCase):
     def test_a_failed_rollback_leaves_no_mixture(self):
         shop = self.start(worker=application("app:1", "worker"))
         self.build("app:2", 2)
-        self.describe("app:2", worker=application("app:2", "worker"))
+        self.describe("app:2", worker=application("app:2", "worker"), search={**service(), "image": "app:2"})
         shop.deploy().check()
         self.assertFails(self.panal("stack", "rollback", "shop"), "returned to the newer one")
-        self.assertEqual({found["Config"]["Image"] for found in containers(self.manager).values()}, {"app:2"})
+        self.assertEqual([found["Config"]["Image"] for found in containers(self.manager).values()], ["app:2"] * 3)
+        self.assertEqual(len(runs(self.manager)), 3)
         self.panal("stack", "rollback", "--data", "--yes", "shop").check()
         self.assertEqual(self.served(), ("app:1", ["1"]))
 

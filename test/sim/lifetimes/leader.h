@@ -57,6 +57,7 @@ class Leader {
   Result<> attempt(project::Order order);
 
   World& world_;
+  DataOutcome data_;  // of the last order
 
  private:
   void begin(const std::string& project);
@@ -69,7 +70,6 @@ class Leader {
   std::deque<HomeRelease> revisions_;
   std::vector<std::string> containers_;  // with which the last deployment has ended
   std::string project_, failed_service_;
-  DataOutcome data_;  // of the last order
   int deployment_ = 0;
   bool has_killed_ = false;
 };

@@ -46,6 +46,8 @@ void Faults::strike() {
 void Faults::cut_power() {
   world_.mover.cut_power(random_);
   programs_.reboot();
+  // Afterwards, nothing shows whether the services had worked, so their earlier checkpoint may stay.
+  checker_.note_setback();
 }
 
 void Faults::maybe_cut_power() {

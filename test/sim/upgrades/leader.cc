@@ -57,7 +57,7 @@ void PatientLeader::roll_back(Outcome& outcome) {
     if (replaced && has_data(*replaced) && std::ranges::count(were_down, name) == 0)
       outcome.returned.push_back(name);
   }
-  if (outcome.returned.empty() || newer.services == target.services) return;
+  if (outcome.returned.empty() || (newer.services == target.services && data_.with_data.empty())) return;
   for (const HomeService& service : newer.services)
     if (target.find(service.name) && !service.must_complete &&
         std::ranges::count(outcome.returned, service.name) == 0)
