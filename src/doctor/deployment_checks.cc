@@ -136,6 +136,14 @@ static void check_failed_deployment(const Store& store, const StackHistory& hist
       .since = failed->state_changed};
   if (const std::string error = stacks::describe_undo_error(*failed); !error.empty())
     problem.message += fmt::format(" Its undo is incomplete: {}.", error);
+  const HomeRun* undo = failed->undo ? failed->home.find_run(HomeAction::kRestore) : nullptr;
+  const bool has_data_stayed = undo && undo->data.without_data.size() + undo->data.staying.size() > 0;
+  if (has_data_stayed && failed->result == DeploymentResult::kFailed) {
+    problem.fix =
+        "Return to the earlier release with its data, or deploy a release that works on the present data.";
+    problem.commands.insert(problem.commands.begin(), fmt::format("panal stack rollback --data {} {}",
+                                                                  shell_quote(stack), failed->base_revision));
+  }
   if (const Service* service = stacks::find_stack_service(store, stack, failed->failure.service);
       service && !was_anything_undone(history, *failed))
     attribute_to_failed_service(*service, report, problem);

@@ -155,15 +155,19 @@ static Problem undeployed_problem(const Project& project, const std::string& tar
   return problem;
 }
 
-static void attribute_failure(const Project& project, const std::string& target, Problem& problem) {
+static void attribute_failure(const Project& project, const StackDeployment& deployment,
+                              const std::string& target, Problem& problem) {
   problem.kind = ProblemKind::kGitCommit;
   problem.message.replace(0, 1, "For commit " + short_commit(project.last->commit) + ", t");
+  problem.object = commit_object(project.last->commit, project);
+  // A revert would not return the data that the undo has left.
+  const HomeRun* undo = deployment.home.find_run(HomeAction::kRestore);
+  if (undo && !undo->data.without_data.empty() && deployment.result == DeploymentResult::kFailed) return;
   problem.fix = fmt::format(
       "Push a commit that fixes or reverts it. If the cause was outside the repository, run `panal git "
       "redeploy "
       "{}`. To leave the project as it is, dismiss the failure.",
       shell_quote(target));
-  problem.object = commit_object(project.last->commit, project);
 }
 
 // Returns the problem of the stack's last deployment, if that is one of the project's.
@@ -197,7 +201,7 @@ static Problem* check_project(const Project& project, const GitSource& source, c
       }
   Problem* failure = find_deployment_problem(project, stacks, report);
   if (failure && project.has_outcome(GitOutcome::kFailed) && project.gone_commit.empty()) {
-    attribute_failure(project, target, *failure);
+    attribute_failure(project, stacks.at(project.name).deployments.back(), target, *failure);
     return failure;
   }
   // A later attempt has the news, or the failure is about to be recorded.

@@ -104,7 +104,7 @@ void conclude_home_progress(StackHistory& history, StackDeployment& deployment) 
   deployment.home.prior.reset();
   // The result says whether the data has returned.
   std::erase_if(deployment.home.runs,
-                [](const HomeRun& run) { return run.data.with_data.empty() || !run.error.empty(); });
+                [](const HomeRun& run) { return run.data == DataOutcome() || !run.error.empty(); });
 }
 
 }  // namespace panal

@@ -62,7 +62,7 @@ class CheckpointPlanner {
       if (std::ranges::none_of(unit.clients, std::bind_front(&CheckpointPlanner::is_upgraded, this)))
         continue;
       TRYV(examine(unit));
-      if (unit.omission.empty() || has_database(unit)) linking.push_back(&unit);
+      if (unit.omission.empty() || has_state(unit)) linking.push_back(&unit);
     }
     while (!linking.empty()) TRYV(add_checkpoint(extract_group(linking)));
     return allot_space();
@@ -183,12 +183,21 @@ class CheckpointPlanner {
     } else {
       unit.kept = list_kept(unit);
       unit.survey = survey_data(machine_.disk, unit.place.path, unit.kept,
-                                unit.is_wanted == true ? Extent::kWhole : Extent::kUpToLimit);
+                                unit.is_wanted == true  ? Extent::kWhole
+                                : has_application(unit) ? Extent::kUpToDatabaseLimit
+                                                        : Extent::kUpToLimit);
       for (const auto* paths : {&unit.survey.mount_points, &unit.survey.restore_files})
         unit.kept.insert(unit.kept.end(), paths->begin(), paths->end());
       TRY(unit.omission, find_omission(unit));
     }
     const bool is_copied = unit.omission.empty();
+    if (unit.survey.is_large && !unit.is_wanted && has_state(unit))
+      plan_.consequences.push_back(
+          {ConsequenceKind::kOther, "checkpoint:" + unit.source,
+           fmt::format(
+               "{} is too large for a checkpoint, so the data cannot return if the upgrade fails. The "
+               "label {} can include it, or leave out its large subdirectories.",
+               unit.source, kCheckpointLabel)});
     std::vector<std::string> without(unit.excluded.begin(), unit.excluded.end());
     without.insert(without.end(), unit.survey.mount_points.begin(), unit.survey.mount_points.end());
     plan_.data_changes.push_back(
@@ -228,6 +237,22 @@ class CheckpointPlanner {
     return unit.survey.has_database ||
            std::ranges::any_of(unit.writers, [&](const std::string& name) { return is_server(name, unit); });
   }
+
+  // An image such as Nextcloud's keeps its own files, with their version, in its working directory.
+  bool has_application(const Unit& unit) const {
+    for (const std::string& name : unit.writers) {
+      const Service& service = services_.at(name);
+      if (!service.run || !is_upgraded(name)) continue;
+      const std::string directory =
+          clean_absolute_path(string_at(service.run->inspected, {"Config", "WorkingDir"}));
+      const auto mount = service.mounts.find(directory);
+      if (mount != service.mounts.end() && mount->second == unit.place.path) return true;
+    }
+    return false;
+  }
+
+  // Whether the earlier version may refuse what the new one has written there.
+  bool has_state(const Unit& unit) const { return has_database(unit) || has_application(unit); }
 
   // Removes the first mount from the list, and all that a changed service or a writer links to it.
   std::vector<Unit*> extract_group(std::vector<Unit*>& units) const {

@@ -141,13 +141,17 @@ bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now
   return runs;
 }
 
+static bool has_failing_client(const DataSet& set, const HomeState& home, WallTime now) {
+  return std::ranges::any_of(set.upgraded, [&](const std::string& name) {
+    return home.containers.contains(name) && may_be_failing(home.containers.at(name).front(), now);
+  });
+}
+
 // An undo marks the checkpoint of its deployment only if it can write, and if a new image has run. So it
 // takes the current release to show that the upgrade after a checkpoint has succeeded.
 DataSets list_replaceable(const DataSets& sets, const DataSet& planned, const Images& recorded,
                           const HomeState& home, WallTime now) {
-  const bool is_failing = std::ranges::any_of(planned.upgraded, [&](const std::string& name) {
-    return home.containers.contains(name) && may_be_failing(home.containers.at(name).front(), now);
-  });
+  const bool is_failing = has_failing_client(planned, home, now);
   const auto has_succeeded = [&](const DataSet& set) {
     const auto is_undone = [&](const std::string& name) {
       return recorded.contains(name) && set.images.contains(name) && recorded.at(name) == set.images.at(name);
@@ -237,7 +241,8 @@ static Result<> expire_checkpoints(const Machine& machine, const Store& store) {
   return discard_data_sets(machine, store, [&](const DataSet& set) {
     const bool is_old = machine.now() - WallTime(Duration(set.time)) > kCheckpointLifetime;
     if (set.state == State::kBeforeFailure) return is_old && has_working_clients(set, home, machine.now());
-    return is_old && set.state != State::kSetAside;
+    const bool is_needed = set.state == State::kCheckpoint && has_failing_client(set, home, machine.now());
+    return is_old && !is_needed && set.state != State::kSetAside;
   });
 }
 

@@ -88,10 +88,11 @@ DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vec
       out.has_server_database |= is_server_file(next);
       out.has_database = out.has_database || out.has_server_database || is_sqlite_file(disk, next, status);
     }
+    const bool is_state = out.has_database || extent == Extent::kUpToDatabaseLimit;
     out.is_large = ++count > kMaxCopiedEntries ||
-                   out.size_bytes > (out.has_database ? kMaxDatabaseCopyBytes : kMaxPlainCopyBytes);
+                   out.size_bytes > (is_state ? kMaxDatabaseCopyBytes : kMaxPlainCopyBytes);
     const bool may_find_database = depth <= kDatabaseDepth && count < kMaxSearchedEntries;
-    if (out.is_large && extent == Extent::kUpToLimit && !may_find_database) break;
+    if (out.is_large && extent != Extent::kWhole && !may_find_database) break;
     if (!status.is_directory()) continue;
     for (const std::string& name : disk.list(next, kMaxCopiedEntries).value_or(std::vector<std::string>()))
       waiting.emplace_back(next + "/" + name, depth + 1);

@@ -21,7 +21,7 @@ struct DataSurvey {
   bool has_server_database = false;
   std::vector<std::string> mount_points = {}, restore_files = {};  // relative
 };
-enum class Extent { kUpToLimit, kWhole };
+enum class Extent { kUpToLimit, kUpToDatabaseLimit, kWhole };
 // It enters neither the `excluded` paths, which are relative, nor another file system, nor what a restore
 // has staged or set aside.
 DataSurvey survey_data(const Disk& disk, const std::string& path, const std::vector<std::string>& excluded,

@@ -148,9 +148,12 @@ void HomeTurn::describe_data(Decision& decision) const {
     else
       decision.warnings.push_back(fmt::format("{}; to return it too, run \"{}\"", text, command));
   }
+  if (!data.with_data.empty() && decision.result == DeploymentResult::kFailed && causes.size() == 1)
+    decision.warnings.emplace_back(
+        "a mount that the plan has left out keeps what the new version has written");
   if (!data.staying.empty()) {
     decision.result = DeploymentResult::kFailed;
-    causes.push_back(fmt::format("the new release of {} stays, because it has worked on its data",
+    causes.push_back(fmt::format("the new release of {} stays, because a part of it has worked on the data",
                                  join(data.staying, ", ")));
   }
   if (causes.size() > (decision.failure.message.empty() ? 0 : 1))

@@ -69,8 +69,25 @@ class CheckpointTest(UpgradeCase):
         self.assertFails(failed, "the new release of web stays")
         self.assertEqual(self.served(), ("app:2", ["1"]))
         self.assertIn("shop-side-1", runs(self.manager))
+        self.assertIn("panal stack rollback --data shop 1", self.panal("doctor").out)
         self.follow_advice(failed).check()
         self.assertEqual(self.served(), ("app:1", ["1"]))
+        self.assertNotIn("rollback --data", self.panal("doctor").out)
+
+    def test_a_large_working_directory_is_copied_or_asked_about(self):
+        self.build("app:1", 1)
+        self.build("app:2", 2, "crash")
+        shop = self.copy()
+        fields = {"environment": {"MARKER": "/html/version"}, "volumes": ["./html:/html"], "working_dir": "/html", "healthcheck": HEALTH_CHECK}
+        shop.describe(web=application(**fields))
+        shop.deploy().check()
+        shop.describe(web=application("app:2", **fields))
+        shop.write("html/photos", "")
+        os.truncate(shop.path("html/photos"), 30 << 30)
+        self.assertFails(shop.deploy(), "too large for a checkpoint", "--yes")
+        os.truncate(shop.path("html/photos"), 2 << 30)
+        shop.deploy().check(2)
+        self.assertEqual(shop.read("html/version"), "1\n")
 
     def test_a_reverted_tag_keeps_the_checkpoint_of_its_version(self):
         shop = self.start()
