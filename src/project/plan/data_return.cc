@@ -57,7 +57,13 @@ static DataSets choose(const DataSets& sets, const HomeState& home, const Releas
              return other->state != State::kSetAside && other->time > set->time && other->covers(*set);
            });
   });
-  std::ranges::stable_sort(candidates, std::greater(), rank);
+  // The checkpoint of another service's upgrade may lack a part of the data of those that need theirs.
+  const auto needs_data = [&](const std::string& name) {
+    return may_be_failing(name, home, now) || changes_image(std::pair(name, ""));
+  };
+  std::ranges::stable_sort(candidates, std::greater(), [&](const DataSet* set) {
+    return std::pair(std::ranges::count_if(set->upgraded, needs_data), rank(set));
+  });
   DataSets chosen;
   for (const DataSet* set : candidates) {
     const auto overlaps = [set](const DataSet& other) { return set->overlaps(other); };

@@ -141,10 +141,12 @@ bool has_working_clients(const DataSet& set, const HomeState& home, WallTime now
   return runs;
 }
 
+bool may_be_failing(const std::string& service, const HomeState& home, WallTime now) {
+  return home.containers.contains(service) && may_be_failing(home.containers.at(service).front(), now);
+}
+
 static bool has_failing_client(const DataSet& set, const HomeState& home, WallTime now) {
-  return std::ranges::any_of(set.upgraded, [&](const std::string& name) {
-    return home.containers.contains(name) && may_be_failing(home.containers.at(name).front(), now);
-  });
+  return std::ranges::any_of(set.upgraded, [&](const auto& name) { return may_be_failing(name, home, now); });
 }
 
 // An undo marks the checkpoint of its deployment only if it can write, and if a new image has run. So it

@@ -72,6 +72,7 @@ Result<> discard_data_sets(const Machine& machine, const Store& store,
                            const std::function<bool(const DataSet&)>& is_selected);
 // Whether the container runs and is healthy, or has finished.
 bool is_up(const Container& container);
+bool may_be_failing(const std::string& service, const HomeState& home, WallTime now);
 
 // These three are for the daemon and for people.
 struct ListedData {

@@ -144,7 +144,9 @@ void Leader::undo(const HomeRelease& base, const std::set<std::string>& were_run
       outcome.returned.push_back(name);
   }
   if (!outcome.returned.empty()) {
-    result = order(HomeAction::kReturn, newer, outcome.returned, {}, resumed);
+    // As with the real leader, the undo's own error remains its result.
+    const Result<> returned = order(HomeAction::kReturn, newer, outcome.returned, {}, resumed);
+    if (result) result = returned;
     outcome.ending = Ending::kReturned;
   }
   if (result) return;
