@@ -57,13 +57,17 @@ static DataSets choose(const DataSets& sets, const HomeState& home, const Releas
              return other->state != State::kSetAside && other->time > set->time && other->covers(*set);
            });
   });
-  // The checkpoint of another service's upgrade may lack a part of the data of those that need theirs.
-  const auto needs_data = [&](const std::string& name) {
-    return may_be_failing(name, home, now) || changes_image(std::pair(name, ""));
-  };
-  std::ranges::stable_sort(candidates, std::greater(), [&](const DataSet* set) {
-    return std::pair(std::ranges::count_if(set->upgraded, needs_data), rank(set));
+  // The checkpoint of another service's upgrade may lack a part of the data of one that needs its own.
+  std::erase_if(candidates, [&, all = candidates](const DataSet* set) {
+    const auto is_left_out = [&](const std::string& name) {
+      return std::ranges::count(set->upgraded, name) == 0 &&
+             (may_be_failing(name, home, now) || changes_image(std::pair(name, "")));
+    };
+    return std::ranges::any_of(all, [&](const DataSet* other) {
+      return other->covers(*set) && !set->covers(*other) && std::ranges::any_of(other->upgraded, is_left_out);
+    });
   });
+  std::ranges::stable_sort(candidates, std::greater(), rank);
   DataSets chosen;
   for (const DataSet* set : candidates) {
     const auto overlaps = [set](const DataSet& other) { return set->overlaps(other); };
