@@ -190,8 +190,11 @@ void Person::deploy() {
     failure_ = {outcome.plan.present.value_or(base), families};
   else if (!is_retry)
     failure_.reset();
-  if (command.skips_checkpoint || !have_migrated_only(first_row, std::bind_front(&Person::is_covered, this)))
-    failure_.reset();
+  const auto has_copy = std::bind_front(&Person::is_covered, this);
+  const bool has_checkpoint =
+      !command.skips_checkpoint &&
+      std::ranges::any_of(layout_.stores, [&](const auto& entry) { return has_copy(entry.first); });
+  if (!has_checkpoint || !have_migrated_only(first_row, has_copy)) failure_.reset();
   if (outcome.ending <= Ending::kSucceeded || (works() && !has_data_stayed)) failure_.reset();
   // The history may be short.
   if (failure_ && std::ranges::count(leader_.revisions(), failure_->base.content, &HomeRelease::content) == 0)
