@@ -148,9 +148,14 @@ void HomeTurn::describe_data(Decision& decision) const {
     else
       decision.warnings.push_back(fmt::format("{}; to return it too, run \"{}\"", text, command));
   }
-  if (!data.with_data.empty() && decision.result == DeploymentResult::kFailed && causes.size() == 1)
-    decision.warnings.emplace_back(
-        "a mount that the plan has left out keeps what the new version has written");
+  // The change may have had no checkpoint, or that may have left out a mount.
+  const HomeService* failed = find_home_service(input_.history, decision.failure.service);
+  const bool has_data = failed && (failed->has_writable_mount || !failed->uses.empty());
+  if (has_data && data.without_data.empty() && data.staying.empty() && decision.returning_at_home.empty())
+    decision.warnings.push_back(
+        fmt::format("the failed version may have changed data that no checkpoint has: if there is a backup, "
+                    "\"panal backup restore --project {}\" returns that",
+                    project));
   if (!data.staying.empty()) {
     decision.result = DeploymentResult::kFailed;
     causes.push_back(fmt::format("the new release of {} stays, because a part of it has worked on the data",

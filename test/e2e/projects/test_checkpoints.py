@@ -138,6 +138,11 @@ class CheckpointTest(UpgradeCase):
         self.follow_advice(failed).check()
         self.assertEqual(self.served(), ("app:1", ["1"]))
 
+    def test_a_migration_without_a_new_image_names_the_restore(self):
+        shop = self.start()
+        shop.describe(web=application(environment={**SQLITE, "VERSION": "2", "FAULT": "crash"}, volumes=["./data:/data"], healthcheck=HEALTH_CHECK))
+        self.assertFails(shop.deploy(), "panal backup restore --project shop")
+
     def test_a_waived_checkpoint_copies_nothing(self):
         shop = self.start()
         self.build("app:2", 2)
@@ -189,6 +194,19 @@ class SharedDatabaseTest(UpgradeCase):
     def test_a_checkpoint_has_what_redis_had_only_in_memory(self):
         self.upgrade_beside_redis().check(2)
         self.assertEqual(self.manager.exec("shop-cache-1", "redis-cli", "mget", "job", "version").out.split(), ["queued", "1"])
+
+    def test_a_version_that_has_migrated_a_foreign_database_returns_after_the_undo(self):
+        self.build("app:1", 1)
+        self.build("app:2", 2)
+        self.docker("network", "create", "shared").check()
+        self.docker("run", "-d", "--name", "cache", "--network", "shared", "redis:7-alpine").check()
+        shop = self.copy()
+        network = {"networks": {"default": {"name": "shared", "external": True}}}
+        for image, side, code in (("app:1", service(), 0), ("app:2", service("sleep 3; exit 1", deploy={"update_config": {"monitor": "60s"}}), 1)):
+            shop.describe(network, web=application(image, environment={"REDIS": "cache"}, healthcheck=HEALTH_CHECK), side=side)
+            shop.deploy().check(code)
+        self.wait_until_ready("shop-web-1")
+        self.assertEqual(self.manager.inspect("shop-web-1")["Config"]["Image"], "app:2")
 
     def test_an_unrelated_neighbor_of_the_database_may_be_its_client(self):
         self.assertFails(self.upgrade_beside_redis(blog=service()), "the data of web has stayed")
