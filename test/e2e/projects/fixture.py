@@ -25,6 +25,7 @@ def compose_file(sections=None, **services):
 
 class Copy:
     """A directory on `host`, whose user runs clients that connect to `daemon`."""
+    timeout = lab.LONGEST_WAIT
 
     def __init__(self, host, directory, daemon=None):
         self.host, self.directory, self.daemon = host, directory, daemon or host
@@ -51,7 +52,7 @@ class Copy:
 
     def run(self, *words, **variables):
         done = subprocess.run(self.command(*words), env={**self.daemon.environment(), **variables}, stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=lab.LONGEST_WAIT * lab.SLOW)
+                              text=True, timeout=self.timeout * lab.SLOW)
         return lab.Result(list(words), done.returncode, done.stdout, done.stderr)
 
     def panal(self, *words, **variables):

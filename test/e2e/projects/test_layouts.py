@@ -45,11 +45,12 @@ def make_layouts(image, good, check):
 
 class LayoutTest(UpgradeCase):
     images = ("alpine", "sql-clients", "postgres", "mariadb", "redis")
-    deadline, long = 400, True
+    deadline, long = 900, True
 
     def upgrade(self, name, check):
         """Returns the exit code and whether the data has returned by itself, once the first version serves its row again."""
         project = self.copy(1, "/home/user/" + name)
+        project.timeout = self.deadline  # A deployment waits for as long as the database writes or computes.
         volumes = {"volumes": {"cache": {}, "data": {}, "db": {}, "media": {}}}
         services, library = make_layouts("app:1", "app:1", check)[name]
         project.write("compose.yaml", compose_file(volumes, **services))
