@@ -22,10 +22,6 @@ static constexpr int kMaxLivePasses = 3;
 static constexpr Duration kMinPauseDeadline = 1min;
 static constexpr uint64_t kSlowestBytesPerSecond = 10'000'000;
 
-static bool has_name(const std::vector<std::string>& names, const std::string& name) {
-  return std::ranges::count(names, name) > 0;
-}
-
 // A repeated order keeps what its first attempt has planned, which has since stopped and replaced containers.
 // An old one may have started again, as at a reboot, and the checkpoint then lacks its writes. So it is taken
 // again as long as no new image can have changed the data.

@@ -14,10 +14,6 @@ namespace {
 using State = DataSet::State;
 enum class Verdict { kUntouched, kServicesStay, kDataStays, kDataReturns };
 
-bool has_name(const std::vector<std::string>& names, const std::string& name) {
-  return std::ranges::count(names, name) > 0;
-}
-
 class DataUndo {
  public:
   DataUndo(const Machine& machine, const Store& store, const Order& order, const HomeState& home,

@@ -12,10 +12,6 @@ namespace panal::project {
 
 namespace {
 
-bool is_listed(const std::vector<std::string>& names, const std::string& name) {
-  return std::ranges::count(names, name) > 0;
-}
-
 // The orders differ only in their goal:
 //
 //   The order                     Its release                          Its directory
@@ -76,7 +72,10 @@ class OrderRunner {
       is_undo_ = snapshot_.deployment == order_.deployment;
     }
     if (is_undo_) return choose_undo();
-    if (order_.action == HomeAction::kReturn) TRYV(take_back_rollback());
+    const bool returns_from_undo =
+        order_.action == HomeAction::kReturn &&
+        store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment;
+    if (order_.action == HomeAction::kReturn && !returns_from_undo) TRYV(take_back_rollback());
     if (order_.action == HomeAction::kReturn || !is_first_)
       goal_.file_users = order_.action == HomeAction::kReturn ? services_ : std::vector<std::string>();
     // Only a restore comes without a preparation.
@@ -89,9 +88,6 @@ class OrderRunner {
       TRY(release.files, std::move(files));
     }
     goal_.keeps_other_files = is_manifest_lost_;
-    const bool returns_from_undo =
-        order_.action == HomeAction::kReturn &&
-        store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment;
     const std::string directory =
         order_.action == HomeAction::kDeploy || returns_from_undo ? release.directory : home_.directory;
     goal_.release = relocate(std::move(release), directory, home_.list_mounted_paths());
@@ -101,12 +97,11 @@ class OrderRunner {
   // A rollback with data that has failed leaves the release that worked, with the data that it had. What that
   // sets aside has another deployment, so a repeated order does not exchange it again.
   Result<> take_back_rollback() {
-    if (store_.read_snapshot().value_or(Snapshot()).deployment == order_.deployment) return {};
     // The rollback has removed the services that its release lacks.
     for (const HomeService& service : order_.release.services) {
       const auto found = home_.containers.find(service.name);
       const bool is_missing = found == home_.containers.end() || found->second.front().state == "created";
-      if (is_missing && !service.must_complete && !is_listed(services_, service.name))
+      if (is_missing && !service.must_complete && !has_name(services_, service.name))
         services_.push_back(service.name);
     }
     TRY(DataSets sets, read_data_sets(machine_.disk, store_));
@@ -114,7 +109,7 @@ class OrderRunner {
     for (const DataSet& set : sets)
       for (const auto& [name, id] : set.images)
         if (set.deployment.starts_with(order_.deployment + "/") || set.deployment == order_.deployment)
-          if (order_.release.find(name) && !is_listed(services_, name)) services_.push_back(name);
+          if (order_.release.find(name) && !has_name(services_, name)) services_.push_back(name);
     std::erase_if(sets, [this](const DataSet& set) {
       return set.deployment != order_.deployment || set.state != DataSet::State::kSetAside;
     });
@@ -128,7 +123,7 @@ class OrderRunner {
     if (has_changed) TRYV(survey());
     for (const std::string& service : snapshot_.staying) {
       std::erase(goal_.obsolete, service);
-      if (!is_listed(services_, service)) services_.push_back(service);
+      if (!has_name(services_, service)) services_.push_back(service);
     }
     goal_.release = snapshot_.release;
     TRY(goal_.release.files, store_.read_manifest(goal_.release.manifest));
@@ -157,7 +152,7 @@ class OrderRunner {
   // Nothing is stopped for a release that cannot start, or whose plan has a consequence that nobody has seen.
   Result<> check_plan() const {
     for (const ResolvedService& service : goal_.release.services)
-      if (is_first_ || is_listed(order_.services, service.name))
+      if (is_first_ || has_name(order_.services, service.name))
         TRYV(check_has_image(machine_.engine, service, order_.release));
     if (!is_first_) return {};
     if (!plan_.obstacles.empty()) return fail(plan_.obstacles.front());
@@ -179,10 +174,10 @@ class OrderRunner {
                  .was_deployed = home_.is_deployed,
                  .skips_checkpoint = goal_.intent.skips_checkpoint};
     for (const auto& [service, containers] : home_.containers) {
-      if (!goal_.release.find(service) && !is_listed(goal_.obsolete, service)) continue;
+      if (!goal_.release.find(service) && !has_name(goal_.obsolete, service)) continue;
       names.insert(service);
       const auto is_stopped = [this](const Container& container) {
-        return is_listed(order_.stopped, container.id);
+        return has_name(order_.stopped, container.id);
       };
       if (std::ranges::all_of(containers, is_stopped)) snapshot_.stopped.push_back(service);
     }
@@ -321,8 +316,8 @@ class OrderRunner {
   std::vector<std::string> select_started(std::vector<std::string> services) const {
     std::erase_if(services, [this](const std::string& name) {
       const ResolvedService* service = goal_.release.find(name);
-      const bool should_run = service && service->replicas > 0 && !is_listed(goal_.stopped, name);
-      return !should_run || is_listed(order_.withheld, name) || has_finished(name);
+      const bool should_run = service && service->replicas > 0 && !has_name(goal_.stopped, name);
+      return !should_run || has_name(order_.withheld, name) || has_finished(name);
     });
     return services;
   }

@@ -60,7 +60,7 @@ static DataSets choose(const DataSets& sets, const HomeState& home, const Releas
   // The checkpoint of another service's upgrade may lack a part of the data of one that needs its own.
   std::erase_if(candidates, [&, all = candidates](const DataSet* set) {
     const auto is_left_out = [&](const std::string& name) {
-      return std::ranges::count(set->upgraded, name) == 0 &&
+      return !has_name(set->upgraded, name) &&
              (may_be_failing(name, home, now) || changes_image(std::pair(name, "")));
     };
     return std::ranges::any_of(all, [&](const DataSet* other) {

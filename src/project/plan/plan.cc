@@ -22,10 +22,6 @@ namespace {
 namespace label = compose::label;
 using compose::FieldChange;
 
-bool has_name(const std::vector<std::string>& names, const std::string& name) {
-  return std::ranges::count(names, name) > 0;
-}
-
 class ContainerPlanner {
  public:
   ContainerPlanner(const PlanInput& input, Plan& plan)

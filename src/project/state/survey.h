@@ -1,9 +1,15 @@
 // What a project has at its home now. Facts come before memory: a container says more than the record of a
 // removed one, and that says more than a release.
 #pragma once
+#include <algorithm>
+
 #include "project/state/store.h"
 
 namespace panal::project {
+
+inline bool has_name(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::count(names, name) > 0;
+}
 
 struct HomeState {
   std::map<std::string, std::vector<Container>> containers = {};  // by service

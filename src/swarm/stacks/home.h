@@ -23,6 +23,10 @@ std::string scope_home_service(const StackHistory& history, const std::string& s
 std::string name_for_user(const StackHistory& history, const std::string& scoped_name);
 // Returns the service at home with that name in the stack, or null.
 const HomeService* find_home_service(const StackHistory& history, const std::string& scoped_name);
+// Whether the service has data of its own, or names one that has.
+inline bool uses_storage(const HomeService& service) {
+  return service.has_writable_mount || !service.uses.empty();
+}
 // Whether the service at home is not run again by a rollback or an undo.
 bool is_one_time_at_home(const RecordedHome& recorded, const HomeService& service);
 // A service that had no container counts as stopped.

@@ -150,7 +150,7 @@ void HomeTurn::describe_data(Decision& decision) const {
   }
   // The change may have had no checkpoint, or that may have left out a mount.
   const HomeService* failed = find_home_service(input_.history, decision.failure.service);
-  const bool has_data = failed && (failed->has_writable_mount || !failed->uses.empty());
+  const bool has_data = failed && uses_storage(*failed);
   if (has_data && data.without_data.empty() && data.staying.empty() && decision.returning_at_home.empty())
     decision.warnings.push_back(
         fmt::format("the failed version may have changed data that no checkpoint has: if there is a backup, "

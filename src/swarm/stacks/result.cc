@@ -244,11 +244,8 @@ void DeploymentJudge::add_home_members(std::vector<Member>& members) {
     // The home has decided about the services of a checkpoint.
     const bool is_decided = deployment_.undo && has_checkpoint(deployment_.home, service);
     // Another image may also have migrated a database outside the project.
-    const auto may_have_data = [&] {
-      return replaced->has_writable_mount || !replaced->uses.empty() ||
-             replaced->image_id != at_home->image_id;
-    };
-    const bool has_data = replaced && may_have_data() && !is_decided;
+    const bool has_data =
+        replaced && !is_decided && (uses_storage(*replaced) || replaced->image_id != at_home->image_id);
     members.push_back({.name = name,
                        .role = role,
                        .judgment = with_deadlines(to_judgment(history_, service, verdict), name),
